@@ -1,7 +1,6 @@
 package state
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -17,16 +16,11 @@ type Buffer struct {
 	Limit int64
 	Ties  bool
 
-	block     block
-	pageBytes int64
-	temp      TempFiles
-	spilled   []string
-	reader    *Reader
+	memory  *memoryRun // nil if there are no entries in memory
+	temp    TempFiles
+	spilled []string
+	reader  *Reader
 }
-
-// maxBufferPages is the number of pages at which a Buffer must be spilled, because its offsets have
-// 32 bits.
-const maxBufferPages = 1 << (32 - pageBits)
 
 // maxSpilledRuns is the number of spilled runs that triggers a merge. It bounds the number of open
 // files and the cost of advancing a cursor.
@@ -37,19 +31,10 @@ func (b *Buffer) Add(e Entry) error {
 	if len(e.Data) > maxEntryBytes {
 		return errEntryTooLarge
 	}
-	last := len(b.block.pages) - 1
-	if last < 0 || len(e.Data) > cap(b.block.pages[last])-len(b.block.pages[last]) {
-		// The first pages are small, because most epochs are.
-		size := max(len(e.Data), min(1<<pageBits, 1024+int(b.pageBytes)))
-		b.block.pages, b.pageBytes, last = append(b.block.pages, make([]byte, 0, size)), b.pageBytes+int64(size), last+1
+	if b.memory == nil {
+		b.memory = &memoryRun{}
 	}
-	if len(b.block.slots) == cap(b.block.slots) { // append would grow a large slice by only a quarter
-		b.block.slots = slices.Grow(b.block.slots, len(b.block.slots))
-	}
-	page := &b.block.pages[last]
-	b.block.slots = append(b.block.slots,
-		slot{uint32(last<<pageBits | len(*page)), uint32(len(e.Data)), uint32(e.KeyEnd), uint32(e.RowAt), e.Weight})
-	if *page = append(*page, e.Data...); last == maxBufferPages-1 {
+	if full := b.memory.add(&e); full {
 		_, err := b.Spill(context.Background())
 		return err
 	}
@@ -58,25 +43,31 @@ func (b *Buffer) Add(e Entry) error {
 
 // Bytes returns the memory that the buffer holds, including the memory needed to sort it.
 func (b *Buffer) Bytes() int64 {
-	return b.pageBytes + b.block.bytes() + int64(len(b.block.slots))*(slotBytes+sortItemBytes)
+	if b.memory == nil {
+		return 0
+	}
+	return b.memory.bytes()
 }
 
 // IsEmpty reports whether no entries were added.
-func (b *Buffer) IsEmpty() bool { return len(b.block.slots)+len(b.spilled) == 0 }
+func (b *Buffer) IsEmpty() bool { return b.memory == nil && len(b.spilled) == 0 }
 
 // Spill moves the entries in memory to a temporary run, and returns the size of that run.
 func (b *Buffer) Spill(ctx context.Context) (int64, error) {
 	name := NewRunName("")
 	w := (&Store{Files: &b.temp}).NewRunWriter(ctx, name)
 	w.isTemporary = true
-	err := CopyEntries(ctx, b.sortInMemory(), w.Section(0))
+	err := CopyEntries(ctx, b.sortInMemory(true), w.Section(0))
 	if err == nil {
 		err = w.Commit(true)
 	}
 	if err != nil {
 		return 0, errors.Join(err, w.Abort())
 	}
-	b.block, b.pageBytes, b.spilled = block{}, 0, append(b.spilled, name)
+	if b.memory != nil {
+		b.memory.recycle()
+	}
+	b.memory, b.spilled = nil, append(b.spilled, name)
 	if len(b.spilled) == maxSpilledRuns {
 		err = b.mergeSmallRuns(ctx)
 	}
@@ -102,42 +93,28 @@ func (b *Buffer) mergeSmallRuns(ctx context.Context) error {
 // Sort returns a cursor over all entries. No entries may be added until Reset is called.
 func (b *Buffer) Sort(ctx context.Context) (*Cursor, error) {
 	if len(b.spilled) == 0 {
-		return b.sortInMemory(), nil
+		return b.sortInMemory(false), nil
 	}
 	b.reader = (&Store{Files: &b.temp}).NewReader(ctx, b.spilled)
 	spilled, err := b.reader.Cursor(0)
 	if err != nil {
 		return nil, err
 	}
-	return spilled.Plus(b.sortInMemory()), nil
+	return spilled.Plus(b.sortInMemory(false)), nil
 }
 
-func (b *Buffer) sortInMemory() *Cursor {
-	if len(b.block.slots) == 0 {
+func (b *Buffer) sortInMemory(singlePass bool) *Cursor {
+	m := b.memory
+	if m == nil {
 		return &Cursor{}
 	}
-	if b.block.slots = sortSlots(&b.block); b.Limit > 0 {
-		b.trim()
-	}
-	sorted := b.block
-	return &Cursor{all: []*sectionCursor{{memory: &sorted}}}
-}
-
-// trim drops the sorted entries that are beyond the limit.
-func (b *Buffer) trim() {
-	kept := b.block.slots[:0]
-	var last Entry
-	var count int64
-	for i, s := range b.block.slots {
-		e := b.block.entry(i)
-		if i == 0 || !bytes.Equal(e.Key(), last.Key()) {
-			count = 0
-		}
-		if count < b.Limit || b.Ties && bytes.Equal(e.Data[:e.RowAt], last.Data[:last.RowAt]) {
-			kept, last, count = append(kept, s), e, count+e.Weight
+	for _, g := range m.groups {
+		if g != nil && m.singlePass { // a failed spill has left slots that are shared
+			g.slots = nil
 		}
 	}
-	b.block.slots = kept
+	m.limit, m.ties, m.singlePass = b.Limit, b.Ties, singlePass
+	return &Cursor{all: []*sectionCursor{{memory: m}}}
 }
 
 // Reset empties the buffer and frees its files. Entries already returned by its cursors remain
@@ -146,6 +123,6 @@ func (b *Buffer) Reset() (err error) {
 	if b.reader != nil {
 		err = b.reader.Close()
 	}
-	b.block, b.pageBytes, b.spilled, b.reader = block{}, 0, nil, nil
+	b.memory, b.spilled, b.reader = nil, nil, nil
 	return errors.Join(err, b.temp.Close())
 }

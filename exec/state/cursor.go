@@ -14,7 +14,7 @@ type Cursor struct {
 	Entry Entry
 
 	all    []*sectionCursor
-	active []*sectionCursor // sections with entries left, in descending order of their current entry
+	active []*sectionCursor // sections with entries left, as a min-heap of their current entries
 	key    []byte           // key that the cursor is limited to, or nil
 	starts []sectionCursor  // positions of the active sections after SeekKey
 	owners []*sectionCursor // the section for each element of starts
@@ -71,33 +71,59 @@ func (c *Cursor) SeekKey(key []byte) {
 // activate inserts a section into c.active after the section's cursor has advanced, unless it has
 // no more entries in range.
 func (c *Cursor) activate(s *sectionCursor, err error) {
-	if err != nil && c.err == nil {
-		c.err = err
-	}
-	if err != nil || !s.valid || c.key != nil && !bytes.Equal(s.entry.Key(), c.key) {
+	if !c.checkEntry(s, err) {
 		return
 	}
 	at := len(c.active)
 	c.active = append(c.active, s)
-	for ; at > 0 && bytes.Compare(c.active[at-1].entry.Data, s.entry.Data) < 0; at-- {
-		c.active[at] = c.active[at-1]
+	for ; at > 0 && s.isBefore(c.active[(at-1)/2]); at = (at - 1) / 2 {
+		c.active[at] = c.active[(at-1)/2]
 	}
 	c.active[at] = s
+}
+
+// checkEntry reports whether a section that has moved has an entry for the cursor. It records the
+// error of that move.
+func (c *Cursor) checkEntry(s *sectionCursor, err error) bool {
+	if err != nil && c.err == nil {
+		c.err = err
+	}
+	return err == nil && s.valid && (c.key == nil || bytes.Equal(s.entry.Key(), c.key))
+}
+
+// advanceFirst advances the section with the smallest entry and restores the heap.
+func (c *Cursor) advanceFirst() {
+	s := c.active[0]
+	if !c.checkEntry(s, s.next()) {
+		last := len(c.active) - 1
+		if s, c.active = c.active[last], c.active[:last]; last == 0 {
+			return
+		}
+	}
+	heap, at := c.active, 0
+	for child := 1; child < len(heap); at, child = child, 2*child+1 {
+		if child+1 < len(heap) && heap[child+1].isBefore(heap[child]) {
+			child++
+		}
+		if !heap[child].isBefore(s) {
+			break
+		}
+		heap[at] = heap[child]
+	}
+	heap[at] = s
 }
 
 // Next advances to the next entry and reports whether there is one.
 func (c *Cursor) Next() bool {
 	for len(c.active) > 0 && c.err == nil {
-		c.Entry = c.active[len(c.active)-1].entry
-		c.Entry.Weight = 0
-		for first := true; len(c.active) > 0; first = false {
-			s := c.active[len(c.active)-1]
-			if !first && !bytes.Equal(s.entry.Data, c.Entry.Data) {
+		prefix := c.active[0].prefix
+		c.Entry = c.active[0].entry
+		for c.advanceFirst(); len(c.active) > 0; c.advanceFirst() {
+			s := c.active[0]
+			if s.prefix != prefix || !bytes.Equal(s.entry.Data, c.Entry.Data) {
 				break
 			}
 			c.Entry.Weight += s.entry.Weight
-			c.active = c.active[:len(c.active)-1]
-			c.activate(s, s.next())
 		}
 		if c.Entry.Weight != 0 && !c.expiry.covers(&c.Entry) {
 			return c.err == nil
@@ -110,7 +136,7 @@ func (c *Cursor) Next() bool {
 type sectionCursor struct {
 	run     *run
 	section *section
-	memory  *block // if not nil, entries come from this block instead of a run's section
+	memory  *memoryRun // if not nil, entries come from here, with one block for each key group
 
 	index *chunkIndex // nil until the first seek
 	block *block      // nil until a block of the current chunk is loaded
@@ -118,8 +144,22 @@ type sectionCursor struct {
 	// and entryAt the current entry within the block.
 	chunkAt, blockAt, entryAt int
 
-	entry Entry
-	valid bool
+	entry  Entry
+	prefix entryPrefix
+	valid  bool
+}
+
+// An entryPrefix holds the first 16 bytes of an entry, which decide most comparisons.
+type entryPrefix struct{ high, low uint64 }
+
+func (s *sectionCursor) isBefore(other *sectionCursor) bool {
+	switch {
+	case s.prefix.high != other.prefix.high:
+		return s.prefix.high < other.prefix.high
+	case s.prefix.low != other.prefix.low:
+		return s.prefix.low < other.prefix.low
+	}
+	return bytes.Compare(s.entry.Data, other.entry.Data) < 0
 }
 
 // seek moves to the first entry that is not less than target. A non-nil keyHash means that the
@@ -128,7 +168,8 @@ type sectionCursor struct {
 func (s *sectionCursor) seek(target []byte, keyHash *uint64) error {
 	s.valid = false
 	if s.memory != nil {
-		s.block = s.memory
+		s.blockAt = groupOf(target)
+		s.block = s.memory.sortedGroup(s.blockAt)
 	} else {
 		if keyHash != nil && bytes.Compare(target, s.section.firstKey) < 0 {
 			return nil
@@ -178,10 +219,14 @@ func (s *sectionCursor) loadBlock(at int) (err error) {
 
 func (s *sectionCursor) next() error {
 	s.valid = false
-	if s.entryAt++; s.entryAt >= len(s.block.slots) {
-		if s.memory != nil {
+	for s.entryAt++; s.memory != nil && s.entryAt >= len(s.block.slots); s.entryAt = 0 {
+		if s.blockAt == KeyGroups-1 {
 			return nil
 		}
+		s.blockAt++
+		s.block = s.memory.sortedGroup(s.blockAt)
+	}
+	if s.entryAt >= len(s.block.slots) {
 		at := s.blockAt + 1
 		if at == len(s.index.blocks) {
 			if s.chunkAt+1 == len(s.section.chunks) {
@@ -196,6 +241,9 @@ func (s *sectionCursor) next() error {
 			return err
 		}
 	}
-	s.entry, s.valid = s.block.entry(s.entryAt), true
+	at := &s.block.slots[s.entryAt]
+	data := s.block.dataOf(*at)
+	s.entry.Data, s.entry.KeyEnd, s.entry.RowAt, s.entry.Weight = data, int(at.keyEnd), int(at.rowAt), at.weight
+	s.prefix.high, s.prefix.low, s.valid = digitsAt(data, 0), digitsAt(data, 8), true
 	return nil
 }

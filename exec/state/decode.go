@@ -118,6 +118,9 @@ func ReadInt(data []byte) (v int64, rest []byte) {
 		v = -1
 	}
 	end := 1 + integerSize(data[0])
+	if n := uint(end - 1); n-1 < 8 && len(data) >= 9 { // load eight bytes and discard the extra ones
+		return v<<(8*n) | int64(binary.BigEndian.Uint64(data[1:9])>>(64-8*n)), data[end:]
+	}
 	for _, c := range data[1:end] {
 		v = v<<8 | int64(c)
 	}

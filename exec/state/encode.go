@@ -45,11 +45,18 @@ func NewKeyEncoder(column arrow.Array, order vec.SortOrder) Encoder {
 		case dst[start] == tagNull && order.NullsFirst:
 			dst[start] = 0
 		case dst[start] != tagNull && order.Desc:
-			for i := start; i < len(dst); i++ {
-				dst[i] = ^dst[i]
-			}
+			invert(dst[start:])
 		}
 		return dst
+	}
+}
+
+func invert(data []byte) {
+	for ; len(data) >= 8; data = data[8:] {
+		binary.LittleEndian.PutUint64(data, ^binary.LittleEndian.Uint64(data))
+	}
+	for i := range data {
+		data[i] = ^data[i]
 	}
 }
 

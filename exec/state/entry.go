@@ -49,8 +49,6 @@ type block struct {
 	slots []slot
 }
 
-const pageBits = 20
-
 // A slot locates an entry in a block.
 type slot struct {
 	start, size, keyEnd, rowAt uint32
@@ -101,9 +99,13 @@ func (b *block) search(target []byte, hint int) int {
 // appendEntry appends the stored form of an entry: the sizes of its key, sort keys and row, its
 // weight, and its data.
 func appendEntry(dst []byte, e *Entry) []byte {
+	order, row, weight := e.RowAt-e.KeyEnd, len(e.Data)-e.RowAt, uint64(e.Weight<<1^e.Weight>>63)
+	if uint64(e.KeyEnd|order|row)|weight < 0x80 { // every varint has one byte
+		return append(append(dst, byte(e.KeyEnd), byte(order), byte(row), byte(weight)), e.Data...)
+	}
 	dst = binary.AppendUvarint(dst, uint64(e.KeyEnd))
-	dst = binary.AppendUvarint(dst, uint64(e.RowAt-e.KeyEnd))
-	dst = binary.AppendUvarint(dst, uint64(len(e.Data)-e.RowAt))
+	dst = binary.AppendUvarint(dst, uint64(order))
+	dst = binary.AppendUvarint(dst, uint64(row))
 	return append(binary.AppendVarint(dst, e.Weight), e.Data...)
 }
 
@@ -112,14 +114,32 @@ func parseBlock(data []byte, count int) (*block, error) {
 	if count == 0 || count > len(data) {
 		return nil, errDamaged
 	}
-	b, p := &block{data: data, slots: make([]slot, count)}, parser{data: data}
+	b, at := &block{data: data, slots: make([]slot, count)}, 0
 	for i := range b.slots {
-		key, order, row := p.size(), p.size(), p.size()
-		weight, start := p.signed(), len(data)-len(p.data)
-		p.take(key + order + row)
-		b.slots[i] = slot{uint32(start), uint32(key + order + row), uint32(key), uint32(key + order), weight}
+		s, ok := parseSlot(data, at)
+		if !ok {
+			return nil, errDamaged
+		}
+		b.slots[i], at = s, int(s.start+s.size)
 	}
-	return b, p.end()
+	if at != len(data) {
+		return nil, errDamaged
+	}
+	return b, nil
+}
+
+// parseSlot locates the entry whose stored form starts at the given offset.
+func parseSlot(data []byte, at int) (_ slot, ok bool) {
+	if h := data[at:]; len(h) >= 4 && h[0]|h[1]|h[2]|h[3] < 0x80 { // every varint has one byte
+		key, rowAt := uint32(h[0]), uint32(h[0])+uint32(h[1])
+		size := rowAt + uint32(h[2])
+		return slot{uint32(at + 4), size, key, rowAt, int64(h[3]>>1) ^ -int64(h[3]&1)}, int(size) <= len(h)-4
+	}
+	p := parser{data: data[at:]}
+	key, order, row := p.size(), p.size(), p.size()
+	weight, start := p.signed(), len(data)-len(p.data)
+	p.take(key + order + row)
+	return slot{uint32(start), uint32(key + order + row), uint32(key), uint32(key + order), weight}, !p.failed
 }
 
 // A parser reads the fields of a block or an index. After an error, it returns zero values.

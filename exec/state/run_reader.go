@@ -150,6 +150,9 @@ func (r *run) readPage(ref pageRef) ([]byte, error) {
 	if end < 0 || checksum(page[:end]) != binary.LittleEndian.Uint32(page[end:]) {
 		return nil, errDamaged
 	}
+	if data, ok := uncompressedData(page[:end]); ok {
+		return data, nil
+	}
 	if n, err := s2.DecodedLen(page[:end]); err != nil || n > maxEntryBytes+2*blockBytes {
 		return nil, errDamaged
 	}

@@ -96,11 +96,22 @@ func (w *RunWriter) writePage(data []byte, scratch *[]byte) (pageRef, error) {
 
 const maxLiteralHeader = binary.MaxVarintLen32 + 5
 
+const longLiteralTag = 63 << 2
+
 // appendUncompressed appends an S2 block that consists of one literal with a four-byte length.
 func appendUncompressed(dst, data []byte) []byte {
-	const longLiteralTag = 63 << 2
 	dst = append(binary.AppendUvarint(dst, uint64(len(data))), longLiteralTag)
 	return append(binary.LittleEndian.AppendUint32(dst, uint32(len(data)-1)), data...)
+}
+
+// uncompressedData is the inverse of appendUncompressed. ok is false for any other S2 block.
+func uncompressedData(page []byte) (data []byte, ok bool) {
+	size, n := binary.Uvarint(page)
+	if n <= 0 || len(page) <= n+5 || page[n] != longLiteralTag {
+		return nil, false
+	}
+	data = page[n+5:]
+	return data, size == uint64(len(data)) && size == uint64(binary.LittleEndian.Uint32(page[n+1:]))+1
 }
 
 func (w *RunWriter) write(data []byte) (offset int64, err error) {

@@ -18,19 +18,61 @@ const sortItemBytes = 2 * 16
 // minRadixItems is the number of items from which a radix sort is faster than comparisons.
 const minRadixItems = 48
 
-// sortSlots returns the slots of a block in the order of their entries.
-func sortSlots(b *block) []slot {
-	items := make([]sortItem, 2*len(b.slots))
-	items, scratch := items[:len(b.slots)], items[len(b.slots):]
+// A slotSorter holds the scratch space for sorting blocks.
+type slotSorter struct {
+	unsorted, sorted []slot
+	items            []sortItem
+}
+
+// sort sets the slots of a block to the entries in its pages, in order. The slots are stored in
+// dst, or in scratch space if dst is nil. No block may have more than maxEntries entries.
+func (s *slotSorter) sort(b *block, maxEntries int, dst []slot) {
+	if len(s.items) < 2*maxEntries {
+		s.unsorted, s.sorted, s.items = make([]slot, maxEntries), nil, make([]sortItem, 2*maxEntries)
+	}
+	if dst == nil {
+		s.sorted = slices.Grow(s.sorted, maxEntries)
+		dst = s.sorted[:maxEntries]
+	}
+	b.slots = appendSlots(s.unsorted[:0], b)
+	items, scratch := s.items[:len(b.slots)], s.items[len(b.slots):]
 	for i := range items {
 		items[i].slot = i
 	}
-	sortFrom(b, items, scratch, 0)
-	sorted := make([]slot, len(items))
-	for i, it := range items {
-		sorted[i] = b.slots[it.slot]
+	if !isSorted(b) {
+		sortFrom(b, items, scratch, 0)
 	}
-	return sorted
+	for i, it := range items {
+		dst[i] = b.slots[it.slot]
+	}
+	b.slots = dst[:len(items)]
+}
+
+func isSorted(b *block) bool {
+	for i := 1; i < len(b.slots); i++ {
+		if bytes.Compare(b.dataOf(b.slots[i-1]), b.dataOf(b.slots[i])) > 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// digitsAt returns the eight bytes of data at an offset as a big-endian number. Missing bytes are
+// zero.
+func digitsAt(data []byte, at int) uint64 {
+	switch n := len(data) - at; {
+	case n >= 8:
+		return binary.BigEndian.Uint64(data[at:])
+	case n <= 0:
+		return 0
+	case len(data) >= 8:
+		return binary.BigEndian.Uint64(data[len(data)-8:]) << (64 - 8*n)
+	}
+	var digits uint64
+	for i, c := range data[at:] {
+		digits |= uint64(c) << (56 - 8*i)
+	}
+	return digits
 }
 
 // maxRadixDepth bounds the recursion for entries with a long common prefix.
@@ -39,34 +81,27 @@ const maxRadixDepth = 64
 // sortFrom sorts items whose entries agree in their first depth bytes. An entry that is shorter
 // counts as padded with zeros, which is harmless because no entry is a prefix of another.
 func sortFrom(b *block, items, scratch []sortItem, depth int) {
-	rest := func(it sortItem) []byte {
-		data := b.dataOf(b.slots[it.slot])
-		return data[min(depth, len(data)):]
-	}
-	var varying uint64
-	for i, it := range items {
-		if data := rest(it); len(data) >= 8 {
-			items[i].digits = binary.BigEndian.Uint64(data)
-		} else {
-			var padded [8]byte
-			copy(padded[:], data)
-			items[i].digits = binary.BigEndian.Uint64(padded[:])
-		}
-		varying |= items[i].digits ^ items[0].digits
-	}
-	if len(items) < minRadixItems || depth >= maxRadixDepth {
+	if depth >= maxRadixDepth {
 		slices.SortFunc(items, func(x, y sortItem) int {
-			switch {
-			case x.digits < y.digits:
-				return -1
-			case x.digits > y.digits:
-				return 1
-			}
-			return bytes.Compare(rest(x), rest(y))
+			return bytes.Compare(b.dataOf(b.slots[x.slot]), b.dataOf(b.slots[y.slot]))
 		})
 		return
 	}
-	sortByDigits(items, scratch[:len(items)], varying)
+	var varying uint64
+	longest := 0
+	for i, it := range items {
+		data := b.dataOf(b.slots[it.slot])
+		items[i].digits, longest = digitsAt(data, depth), max(longest, len(data))
+		varying |= items[i].digits ^ items[0].digits
+	}
+	if len(items) < minRadixItems {
+		sortByInsertion(items)
+	} else {
+		sortByDigits(items, scratch[:len(items)], varying)
+	}
+	if longest <= depth+8 {
+		return
+	}
 	for from, to := 0, 1; from < len(items); from, to = to, to+1 {
 		for to < len(items) && items[to].digits == items[from].digits {
 			to++
@@ -74,6 +109,16 @@ func sortFrom(b *block, items, scratch []sortItem, depth int) {
 		if to-from > 1 {
 			sortFrom(b, items[from:to], scratch, depth+8)
 		}
+	}
+}
+
+func sortByInsertion(items []sortItem) {
+	for i := 1; i < len(items); i++ {
+		it, at := items[i], i
+		for ; at > 0 && items[at-1].digits > it.digits; at-- {
+			items[at] = items[at-1]
+		}
+		items[at] = it
 	}
 }
 

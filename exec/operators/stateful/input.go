@@ -16,7 +16,7 @@ type input struct {
 	sorter *sorter
 
 	// The following are set once the input has ended.
-	delta   *state.Cursor // the epoch's changes
+	delta   *deltaCursor  // the epoch's changes
 	stored  *state.Cursor // the state before the epoch
 	section *state.SectionWriter
 
@@ -25,7 +25,8 @@ type input struct {
 }
 
 func (in *input) open(ctx context.Context, task Task) (err error) {
-	if in.delta, err = in.sorter.buffer.Sort(ctx); err != nil {
+	in.delta = &deltaCursor{}
+	if in.delta.Cursor, err = in.sorter.buffer.Sort(ctx); err != nil {
 		return err
 	}
 	in.section, in.stored = task.Changes.Section(in.spec.State), &state.Cursor{}
@@ -98,6 +99,12 @@ type keySource struct {
 	copyTo *state.SectionWriter // receives the entries that the cursor passes; may be nil
 	err    error
 
+	// If keepsEntries is set, passed holds the entries of the last key, unless their size in
+	// passedBytes exceeds maxPassedBytes.
+	keepsEntries bool
+	passed       []state.Entry
+	passedBytes  int
+
 	// When iterating over stored keys, the source scans the same key range in each key group from
 	// group to lastGroup. The range starts at the from key and continues as long as the within
 	// function returns true. Neither of these includes the key group prefix.
@@ -112,7 +119,8 @@ func (in *input) changedKeys() *keySource {
 	if in.storesChanges {
 		copyTo = in.section
 	}
-	in.changed = keysOf(in.delta, copyTo)
+	in.changed = keysOf(in.delta.Cursor, copyTo)
+	in.changed.keepsEntries, in.delta.source = true, in.changed
 	return in.changed
 }
 
@@ -152,6 +160,9 @@ func allKeys([]byte) bool { return true }
 func (s *keySource) seekGroup() { s.cursor.Seek(append([]byte{byte(s.group)}, s.from...)) }
 
 func (s *keySource) next() {
+	clear(s.passed)
+	s.passed, s.passedBytes = s.passed[:0], 0
+	s.keepEntry()
 	for s.last, s.key = s.key, nil; s.err == nil && s.cursor.Next(); {
 		if s.copyTo != nil {
 			s.err = s.copyTo.Add(s.cursor.Entry)
@@ -159,6 +170,7 @@ func (s *keySource) next() {
 		key := s.cursor.Entry.Key()
 		switch {
 		case bytes.Equal(key, s.last):
+			s.keepEntry()
 		case s.within == nil || int(key[0]) == s.group && s.within(key[1:]):
 			s.key = key
 			return

@@ -164,6 +164,9 @@ func (t *terms) addPairTerms(ctx context.Context) error {
 		return nil
 	}
 	left, right := t.left, t.right
+	if !t.mayHavePairs() {
+		return nil
+	}
 	if left.changed.includes(left.key) || left.replay {
 		matches := right.after()
 		if t.owner.direct != nil { // the new rows of both inputs have already been joined
@@ -182,6 +185,22 @@ func (t *terms) addPairTerms(ctx context.Context) error {
 		return nil
 	}
 	return t.addProduct(ctx, right.changes(0), left.unchanged(), true)
+}
+
+// mayHavePairs reports whether the current key can have a term. Most keys of a selective join have
+// none, and this check is cheaper than building their row sets.
+func (t *terms) mayHavePairs() bool {
+	left, right := t.left, t.right
+	if t.owner.direct != nil {
+		return left.hasStoredRows() || right.hasStoredRows()
+	}
+	return (left.changed.includes(left.key) || left.hasStoredRows()) &&
+		(right.changed.includes(right.key) || right.hasStoredRows())
+}
+
+func (s *joinSide) hasStoredRows() bool {
+	s.stored.SeekKey(s.key)
+	return s.stored.Next()
 }
 
 // addProduct adds every pairing of a changed row with a row from the other input. It uses a block

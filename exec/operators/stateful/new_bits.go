@@ -13,17 +13,18 @@ import (
 func (o *Operator) newBits(ctx context.Context) error {
 	in := o.inputs[0]
 	var data []byte
+	stored := deltaCursor{Cursor: in.stored} // without a source, it is a plain cursor
 	return o.eachKey(ctx, []*keySource{in.changedKeys()}, func(key []byte) error {
-		seen, _ := unionOfMasks(in.stored, key)
+		seen, _ := unionOfMasks(&stored, key)
 		arrived, last := unionOfMasks(in.delta, key)
 		added := arrived &^ seen
 		if err := cmp.Or(in.stored.Err(), in.delta.Err()); err != nil || added == 0 {
 			return err
 		}
 		data = state.AppendInt(append(data[:0], last.Data[:last.RowAt]...), added)
-		stored := withWeight(last, 1)
-		stored.Data = data
-		if err := in.section.Add(stored); err != nil {
+		entry := withWeight(last, 1)
+		entry.Data = data
+		if err := in.section.Add(entry); err != nil {
 			return err
 		}
 		row := last.Row()
@@ -35,7 +36,7 @@ func (o *Operator) newBits(ctx context.Context) error {
 }
 
 // unionOfMasks returns the bits that are set in any entry of a key, and the key's last entry.
-func unionOfMasks(c *state.Cursor, key []byte) (bits int64, last state.Entry) {
+func unionOfMasks(c *deltaCursor, key []byte) (bits int64, last state.Entry) {
 	for c.SeekKey(key); c.Next(); {
 		mask, _ := state.ReadInt(c.Entry.Row())
 		bits, last = bits|mask, c.Entry

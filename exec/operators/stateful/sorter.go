@@ -46,6 +46,8 @@ type sorter struct {
 	// best holds the key and the sort keys of the first row so far for some recent keys. It is nil
 	// unless only the first row of each key is needed.
 	best *[bestRowSlots][]byte
+	// leaders selects the rows of a batch that can be among the first of their keys. It may be nil.
+	leaders *leaderFilter
 }
 
 const bestRowSlots = 1024
@@ -54,6 +56,9 @@ const bestRowSlots = 1024
 func (s *sorter) keepFirst(in *dag.StateInput) {
 	if s.buffer.Limit, s.buffer.Ties = in.Limit, in.Ties; in.Limit == 1 && len(in.Keys) > 0 {
 		s.best = new([bestRowSlots][]byte)
+	}
+	if in.Limit <= maxLeaders && len(in.Keys) > 0 && len(in.Order) > 0 {
+		s.leaders = &leaderFilter{limit: int(in.Limit), keys: in.Keys, order: in.Order}
 	}
 }
 
@@ -75,7 +80,7 @@ const maxBestRowBytes = 512
 
 // maxSorterBytes limits the size of a sorter even if memory is plentiful, because one larger sort
 // is no faster than merging several smaller ones.
-const maxSorterBytes = 64 << 20
+const maxSorterBytes = 48 << 20
 
 func (o *Operator) newSorter(l layout) *sorter {
 	s := &sorter{layout: l, env: o.env, account: o.env.Memory.Account("stream state")}
@@ -87,7 +92,12 @@ func (o *Operator) newSorter(l layout) *sorter {
 }
 
 // addBatch adds the rows of a batch with their weights multiplied by sign.
-func (s *sorter) addBatch(ctx context.Context, b *op.Batch, sign int64) error {
+func (s *sorter) addBatch(ctx context.Context, b *op.Batch, sign int64) (err error) {
+	if s.leaders != nil {
+		if b, err = s.leaders.apply(s.env.Alloc, b); err != nil {
+			return err
+		}
+	}
 	var keys, order, columns []state.Encoder
 	var mustBeValid []vec.Validity
 	s.hashes = vec.Scratch(s.hashes, b.Rows)[:b.Rows]
