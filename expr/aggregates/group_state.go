@@ -164,13 +164,13 @@ func newExtreme(sign int) func(c *Call, mem memory.Allocator) (Accumulator, erro
 	return func(c *Call, mem memory.Allocator) (Accumulator, error) {
 		switch c.T.Kind {
 		case types.Int8:
-			return extremeOf(c.T, mem, lessInt[int8](sign)), nil
+			return intExtremeOf[int8](c.T, mem, sign), nil
 		case types.Int16:
-			return extremeOf(c.T, mem, lessInt[int16](sign)), nil
+			return intExtremeOf[int16](c.T, mem, sign), nil
 		case types.Int32, types.Date:
-			return extremeOf(c.T, mem, lessInt[int32](sign)), nil
+			return intExtremeOf[int32](c.T, mem, sign), nil
 		case types.Int64, types.Timestamp, types.Datetime:
-			return extremeOf(c.T, mem, lessInt[int64](sign)), nil
+			return intExtremeOf[int64](c.T, mem, sign), nil
 		case types.Float32:
 			return extremeOf(c.T, mem, func(a, b float32) bool {
 				return vec.CompareFloats(float64(a), float64(b))*sign > 0
@@ -184,14 +184,50 @@ func newExtreme(sign int) func(c *Call, mem memory.Allocator) (Accumulator, erro
 	}
 }
 
-func lessInt[T int8 | int16 | int32 | int64](sign int) func(a, b T) bool {
+// intExtremeOf is like extremeOf, with faster loops for integers without NULLs.
+func intExtremeOf[T int8 | int16 | int32 | int64](t types.Type, mem memory.Allocator, sign int) Accumulator {
+	var flip T // inverting the bits reverses the order, so a minimum is the maximum of the inverted values
 	if sign < 0 {
-		return func(a, b T) bool { return a < b }
+		flip = -1
 	}
-	return func(a, b T) bool { return a > b }
+	f := extremeOf(t, mem, func(a, b T) bool { return a^flip > b^flip })
+	general, id := f.update, t.Arrow().ID()
+	f.update = func(s []extremeState[T], groups []uint32, args []arrow.Array) error {
+		if len(groups) == 0 || checkStates(args, id) != nil || !vec.ValidityOf(args[0]).None() {
+			return general(s, groups, args)
+		}
+		vals := vec.Values[T](args[0])[:len(groups)]
+		if vec.AllSame(groups) {
+			groups, vals = groups[:1], []T{maxFlipped(vals, flip) ^ flip}
+		}
+		for i, g := range groups {
+			b, v := &s[g], vals[i]^flip
+			if b.seen {
+				v = max(v, b.v^flip)
+			}
+			b.v, b.seen = v^flip, true
+		}
+		return nil
+	}
+	f.merge = f.update
+	return f
 }
 
-func extremeOf[T vec.FixedWidth](t types.Type, mem memory.Allocator, better func(a, b T) bool) Accumulator {
+// maxFlipped returns the maximum of v^flip over a non-empty slice.
+func maxFlipped[T int8 | int16 | int32 | int64](vals []T, flip T) T {
+	a, b := vals[0]^flip, vals[len(vals)-1]^flip
+	for ; len(vals) >= 4; vals = vals[4:] { // two independent chains keep the CPU busy
+		a, b = max(a, vals[0]^flip, vals[1]^flip), max(b, vals[2]^flip, vals[3]^flip)
+	}
+	for _, v := range vals {
+		a = max(a, v^flip)
+	}
+	return max(a, b)
+}
+
+func extremeOf[T vec.FixedWidth](
+	t types.Type, mem memory.Allocator, better func(a, b T) bool,
+) *stateAccumulator[extremeState[T]] {
 	f := &stateAccumulator[extremeState[T]]{mem: mem}
 	f.update = func(s []extremeState[T], groups []uint32, args []arrow.Array) error {
 		if err := checkStates(args, t.Arrow().ID()); err != nil {

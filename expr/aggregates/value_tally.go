@@ -54,8 +54,8 @@ func (t *valueTally) add(groups []uint32, valid vec.Validity) {
 // countRows adds the number of non-NULL rows in each group to the given counts.
 func countRows(counts []int64, groups []uint32, valid vec.Validity) {
 	none := valid.None()
-	if none && len(counts) == 1 {
-		counts[0] += int64(len(groups))
+	if none && len(groups) > 0 && (len(counts) == 1 || vec.AllSame(groups)) {
+		counts[groups[0]] += int64(len(groups))
 		return
 	}
 	for i, g := range groups {

@@ -100,6 +100,31 @@ func NewFixedBuilder[T FixedWidth](mem memory.Allocator, dt arrow.DataType, n in
 	return &FixedBuilder[T]{Values: cast[T](buf.Bytes()), Nulls: NewNulls(mem, n), dt: dt, buf: buf}
 }
 
+// NewUnclearedBuilder is like NewFixedBuilder, but the caller must set every value, including those
+// of NULL rows.
+func NewUnclearedBuilder[T FixedWidth](mem memory.Allocator, dt arrow.DataType, n int) *FixedBuilder[T] {
+	var t T
+	buf := unclearedBuffer(mem, n*sizeOf(t))
+	return &FixedBuilder[T]{Values: cast[T](buf.Bytes()), Nulls: NewNulls(mem, n), dt: dt, buf: buf}
+}
+
+// unclearedBuffer returns a buffer with arbitrary contents, which the caller must overwrite.
+func unclearedBuffer(mem memory.Allocator, size int) *memory.Buffer {
+	under := mem
+	switch m := mem.(type) {
+	case *Limited:
+		under = m.Allocator
+	case *MeteredAllocator:
+		under = m.Allocator
+	}
+	if pool, ok := under.(interface{ Uncleared() memory.Allocator }); ok {
+		mem = pool.Uncleared()
+	}
+	buf := memory.NewResizableBuffer(mem)
+	buf.Resize(size)
+	return buf
+}
+
 // Finish returns the column, which the caller must release. The builder cannot be reused.
 func (b *FixedBuilder[T]) Finish() arrow.Array {
 	valid, nulls := b.take()
@@ -223,6 +248,20 @@ func (b *ViewBuilder) AppendWith(size int, write func(dst []byte)) {
 		write(dst)
 	}
 	b.finishView()
+}
+
+// Repeat appends n more copies of the last row, which must not be NULL. The copies share its data.
+func (b *ViewBuilder) Repeat(n int) {
+	if len(b.views) < b.n+n {
+		if b.meter != nil && b.meter.Request(int64(n*sizeOf(view{}))) != nil {
+			return
+		}
+		b.resize(b.n + n)
+	}
+	Fill(b.views[b.n:b.n+n], b.views[b.n-1])
+	if b.n += n; b.valid != nil {
+		b.setValidity(true)
+	}
 }
 
 // AppendString is like Append but takes a string.

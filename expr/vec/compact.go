@@ -48,7 +48,16 @@ func Compact(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 	case a.DataType().ID() == arrow.LIST, a.DataType().ID() == arrow.STRUCT:
 		return rebuild(mem, a, Compact)
 	}
-	return Take(mem, a, sequence(a.Len()))
+	if w := Width(a.DataType()); w > 0 && a.Len() > 0 {
+		if err := RequestMemory(mem, 0); err != nil {
+			return nil, err
+		}
+		valid, nulls := copyValidity(mem, a)
+		values := unclearedBuffer(mem, a.Len()*w)
+		copy(values.Bytes(), a.Data().Buffers()[1].Bytes()[a.Data().Offset()*w:])
+		return finish(a.DataType(), a.Len(), nulls, []*memory.Buffer{valid, values}, nil), nil
+	}
+	return Take(mem, a, RowIndexes(a.Len()))
 }
 
 // reserveCopies reserves the extra memory needed to copy a shared string separately for each row

@@ -19,8 +19,7 @@ type viewConcatenator struct {
 }
 
 func newViewConcatenator(mem memory.Allocator, n int) *viewConcatenator {
-	h := memory.NewResizableBuffer(mem)
-	h.Resize(n * sizeOf(view{}))
+	h := unclearedBuffer(mem, n*sizeOf(view{}))
 	return &viewConcatenator{heads: h, views: cast[view](h.Bytes()), at: map[*memory.Buffer]int32{}}
 }
 

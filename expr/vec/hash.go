@@ -3,6 +3,8 @@ package vec
 import (
 	"math"
 	"math/bits"
+	"sync"
+	"unsafe"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
@@ -76,7 +78,9 @@ func hashMore(a arrow.Array, out []uint64) {
 	case arrow.INT64, arrow.TIMESTAMP:
 		foldInts(Values[int64](a), null, out)
 	default:
-		more := make([]uint64, len(out))
+		scratch := hashScratch.Get().(*[MaxBatchRows]uint64)
+		defer hashScratch.Put(scratch)
+		more := Scratch(scratch[:], len(out))
 		Hash(a, more, false)
 		for i, h := range more {
 			out[i] = combineHashes(out[i], h)
@@ -84,11 +88,18 @@ func hashMore(a arrow.Array, out []uint64) {
 	}
 }
 
+var hashScratch = sync.Pool{New: func() any { return new([MaxBatchRows]uint64) }}
+
 func foldInts[T int32 | int64](v []T, null Validity, out []uint64) {
-	none := null.None()
+	if out = out[:len(v)]; null.None() {
+		for i, x := range v {
+			out[i] = combineHashes(out[i], mixBits(uint64(int64(x))))
+		}
+		return
+	}
 	for i, x := range v {
 		h := mixBits(uint64(int64(x)))
-		if !none && null.Null(i) {
+		if null.Null(i) {
 			h = HashNull
 		}
 		out[i] = combineHashes(out[i], h)
@@ -168,6 +179,15 @@ func FloatBits(x float64) uint64 {
 }
 
 func hashDecimal(x decimal128.Num, scale int32) uint64 {
+	if v := int64(x.LowBits()); x.HighBits() == v>>63 { // 64-bit division by a constant is a multiplication
+		for ; scale > 0 && v%10 == 0; scale-- {
+			v /= 10
+		}
+		if scale == 0 {
+			return mixBits(uint64(v))
+		}
+		return mixBits(uint64(v) ^ mixBits(uint64(v>>63)+uint64(scale)*goldenRatio))
+	}
 	for scale > 0 {
 		q, rem := divSmall(x, 10)
 		if rem != 0 {
@@ -210,7 +230,7 @@ func NormalInterval(x arrow.MonthDayNanoInterval) (days, nanos int64) {
 }
 
 func hashText(a arrow.Array, out []uint64) {
-	if d, ok := a.(*array.Dictionary); ok && d.Dictionary().Len() <= 2*len(out) {
+	if d, ok := a.(*array.Dictionary); ok && d.Dictionary().Len() <= len(out) {
 		hashes := make([]uint64, d.Dictionary().Len())
 		hashText(d.Dictionary(), hashes)
 		for i, c := range Codes(d) {
@@ -221,9 +241,31 @@ func hashText(a arrow.Array, out []uint64) {
 		return
 	}
 	r := Strings(a)
+	if r.views != nil && r.None() {
+		hashViews(&r, out)
+		return
+	}
 	for i := range out {
 		if r.Valid(i) {
 			out[i] = xxh3.Hash(r.At(i))
+		}
+	}
+}
+
+// hashViews hashes views, or codes of views, that have no NULLs.
+func hashViews(r *StringReader, out []uint64) {
+	if r.codes != nil {
+		for i, code := range r.codes[:len(out)] {
+			out[i] = xxh3.Hash(r.bytesOf(&r.views[code]))
+		}
+		return
+	}
+	words := unsafe.Slice((*[2]uint64)(unsafe.Pointer(&r.views[0])), len(r.views))[:len(out)]
+	for i := range words {
+		if i > 0 && (words[i][0]^words[i-1][0])|(words[i][1]^words[i-1][1]) == 0 {
+			out[i] = out[i-1]
+		} else {
+			out[i] = xxh3.Hash(r.bytesOf(&r.views[i]))
 		}
 	}
 }

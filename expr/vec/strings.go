@@ -93,13 +93,16 @@ func (r *StringReader) At(i int) []byte {
 		}
 	}
 	if r.views != nil {
-		v := &r.views[i]
-		if v.size <= inlineMax {
-			return v.inline()
-		}
-		return r.bufs[v.buf][v.off : v.off+v.size]
+		return r.bytesOf(&r.views[i])
 	}
 	return r.plain(i)
+}
+
+func (r *StringReader) bytesOf(v *view) []byte {
+	if v.size <= inlineMax {
+		return v.inline()
+	}
+	return r.bufs[v.buf][v.off : v.off+v.size]
 }
 
 // InlineMax is the maximum length of a string that is stored inline in a view.

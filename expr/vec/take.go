@@ -3,6 +3,7 @@ package vec
 import (
 	"fmt"
 	"math"
+	"sync"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
@@ -71,9 +72,8 @@ func Take(mem memory.Allocator, a arrow.Array, idx []int32) (arrow.Array, error)
 
 func takeWidth[T FixedWidth](mem memory.Allocator, a arrow.Array, idx []int32) *memory.Buffer {
 	var t T
-	buf := memory.NewResizableBuffer(mem)
-	buf.Resize(len(idx) * sizeOf(t))
-	dst := cast[T](buf.Bytes())
+	buf := unclearedBuffer(mem, len(idx)*sizeOf(t))
+	dst := cast[T](buf.Bytes())[:len(idx)]
 	src := Values[T](a)
 	if len(src) == 0 {
 		clear(dst)
@@ -106,6 +106,9 @@ func takeValidity(mem memory.Allocator, a arrow.Array, idx []int32) (*memory.Buf
 	v := ValidityOf(a)
 	b := NewNulls(mem, len(idx))
 	if v.None() {
+		if !hasNegative(idx) {
+			return nil, 0
+		}
 		for i, j := range idx {
 			if j < 0 {
 				b.Set(i)
@@ -121,11 +124,21 @@ func takeValidity(mem memory.Allocator, a arrow.Array, idx []int32) (*memory.Buf
 	return b.take()
 }
 
+func hasNegative(idx []int32) bool {
+	var all int32
+	for ; len(idx) >= 8; idx = idx[8:] {
+		all |= idx[0] | idx[1] | idx[2] | idx[3] | idx[4] | idx[5] | idx[6] | idx[7]
+	}
+	for _, j := range idx {
+		all |= j
+	}
+	return all < 0
+}
+
 func takeDictionary(mem memory.Allocator, d *array.Dictionary, idx []int32) arrow.Array {
 	valid, nulls := takeValidity(mem, d, idx)
 	src := Codes(d)
-	buf := memory.NewResizableBuffer(mem)
-	buf.Resize(len(idx) * 4)
+	buf := unclearedBuffer(mem, len(idx)*4)
 	dst := cast[int32](buf.Bytes())
 	for i, j := range idx {
 		if j >= 0 {
@@ -272,6 +285,9 @@ func TakeCopy(mem memory.Allocator, a arrow.Array, rows []int32) (arrow.Array, e
 	if err != nil {
 		return nil, err
 	}
+	if Width(a.DataType()) > 0 { // Take has already copied the values
+		return taken, nil
+	}
 	defer taken.Release()
 	return Compact(mem, taken)
 }
@@ -279,8 +295,16 @@ func TakeCopy(mem memory.Allocator, a arrow.Array, rows []int32) (arrow.Array, e
 // RowIndexes returns the row indexes 0 to n-1.
 func RowIndexes(n int) []int32 {
 	out := make([]int32, n)
-	for i := range out {
-		out[i] = int32(i)
-	}
+	SetRowIndexes(out)
 	return out
+}
+
+// firstIndexes holds the row indexes of a full batch.
+var firstIndexes = sync.OnceValue(func() []int32 { return sequence(MaxBatchRows) })
+
+// SetRowIndexes sets each element of dst to its index.
+func SetRowIndexes(dst []int32) {
+	for i := copy(dst, firstIndexes()); i < len(dst); i++ {
+		dst[i] = int32(i)
+	}
 }

@@ -36,7 +36,20 @@ func TextWords(text []byte) (head, tail uint64) {
 // For a long string, the second word is the row index. The long result reports whether any string
 // was long. The words of a NULL row are undefined.
 func (r *StringReader) Words(dst []uint64, stride, from, to int) (long bool) {
-	if r.views == nil || r.codes != nil {
+	if r.views != nil && r.codes != nil {
+		for i, code := range r.codes[from:to] {
+			var head, tail uint64
+			if uint(code) < uint(len(r.views)) { // the code of a NULL row may be out of range
+				head, tail = wordsOf(r.views[code])
+			}
+			if IsLong(head) {
+				tail, long = uint64(from+i), true
+			}
+			dst[i*stride], dst[i*stride+1] = head, tail
+		}
+		return long
+	}
+	if r.views == nil {
 		for i := from; i < to; i++ {
 			at := (i - from) * stride
 			dst[at], dst[at+1] = TextWords(r.At(i))

@@ -116,6 +116,10 @@ func (b Bools) At(i int) bool {
 	return b.bits[i>>3]>>(i&7)&1 == 1
 }
 
+// Bits returns the values as a bitmap that starts at row 0. ok is false if the rows do not start at
+// a byte boundary. Bits beyond the last row are undefined.
+func (b Bools) Bits() (bits []byte, ok bool) { return b.bits[b.off>>3:], b.off&7 == 0 }
+
 // Bytes estimates the memory that an array keeps alive. It counts entire buffers, children and
 // dictionaries, even if the array is a slice that uses only part of them.
 func Bytes(a arrow.Array) int64 { return dataBytes(a.Data()) }

@@ -92,32 +92,14 @@ func (t *Table) Insert(keys []arrow.Array, n int, out []uint32) error {
 	if size := joinedCodeCount(keys, n); size > 0 {
 		return t.groupCodes(keys, size, out)
 	}
-	if len(keys) > 1 || !isRepeatedString(keys[0], n) {
+	if len(keys) > 1 || !vec.IsRepeatedView(keys[0]) {
 		return t.groupRows(keys, n, out)
 	}
 	first := array.NewSlice(keys[0], 0, 1)
 	defer first.Release()
 	err := t.groupRows([]arrow.Array{first}, 1, out[:1])
-	for i := range n {
-		out[i] = out[0]
-	}
+	vec.Fill(out[:n], out[0])
 	return err
-}
-
-// isRepeatedString reports whether all n rows refer to the same string, as they do for a file name,
-// a partition value or a constant.
-func isRepeatedString(a arrow.Array, n int) bool {
-	views, ok := a.(*array.StringView)
-	if !ok || n < 2 || views.NullN() > 0 {
-		return false
-	}
-	first := *views.ValueHeader(0)
-	for i := 1; i < n; i++ {
-		if *views.ValueHeader(i) != first {
-			return false
-		}
-	}
-	return true
 }
 
 func (t *Table) groupRows(keys []arrow.Array, n int, out []uint32) error {

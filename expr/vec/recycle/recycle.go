@@ -71,8 +71,18 @@ func sizeClass(n int) (index, size int, ok bool) {
 }
 
 // Allocate implements memory.Allocator. The capacity of the result is rounded up to its size class.
-func (p *Pool) Allocate(size int) []byte {
-	b := p.allocate(size)
+func (p *Pool) Allocate(size int) []byte { return p.lend(size, p.clears) }
+
+// Uncleared returns an allocator that shares the pool but does not zero reused blocks. It is for
+// callers that overwrite the whole allocation.
+func (p *Pool) Uncleared() memory.Allocator { return unclearedPool{p} }
+
+type unclearedPool struct{ *Pool }
+
+func (u unclearedPool) Allocate(size int) []byte { return u.lend(size, false) }
+
+func (p *Pool) lend(size int, clears bool) []byte {
+	b := p.allocate(size, clears)
 	p.lent.Add(int64(cap(b)))
 	return b
 }
@@ -80,7 +90,7 @@ func (p *Pool) Allocate(size int) []byte {
 // InUse returns how many bytes have been allocated and not freed.
 func (p *Pool) InUse() int64 { return p.lent.Load() }
 
-func (p *Pool) allocate(size int) []byte {
+func (p *Pool) allocate(size int, clears bool) []byte {
 	i, room, ok := sizeClass(size)
 	if !ok {
 		return p.under.Allocate(size)
@@ -93,7 +103,7 @@ func (p *Pool) allocate(size int) []byte {
 		p.idle -= room
 		p.mu.Unlock()
 		totalIdle.Add(int64(-room))
-		if p.clears {
+		if clears {
 			clear(b)
 		}
 		return b[:size]
