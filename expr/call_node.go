@@ -1,8 +1,9 @@
 package expr
 
 import (
+	"slices"
+
 	"github.com/apache/arrow-go/v18/arrow"
-	"github.com/apache/arrow-go/v18/arrow/array"
 
 	"github.com/rainsql/rainsql/expr/functions"
 	"github.com/rainsql/rainsql/expr/types"
@@ -21,49 +22,54 @@ type callNode struct {
 	// elements of a list, provided that the kernel can read that argument without copying it for
 	// each element.
 	listShared bool
-	// dict is the index of the call's only non-constant argument, if that argument is a string
-	// column and the function can be evaluated once per dictionary value. Otherwise it is -1.
+	// dict is the index of the call's only non-constant argument, if that argument is a string and
+	// the function can be evaluated once per dictionary value. Otherwise it is -1.
 	dict int
 	memo functions.Memo
-	last *dictionaryMask
+	last dictionaryResults
 	// column is the column name to show in error messages. It is empty unless the only non-constant
 	// argument is a column.
 	column string
 }
 
-// A dictionaryMask caches the result of a condition for each value of a dictionary.
-type dictionaryMask struct {
-	dict arrow.Array
-	mask []bool
-}
-
 func (c *callNode) close() {
 	closeAll(c.args)
-	c.dropMasks()
-}
-
-func (c *callNode) dropMasks() {
-	if c.last != nil {
-		c.last.dict.Release()
-		c.last = nil
-	}
+	c.last.release()
 }
 
 func (c *callNode) eval(f *frame) (vector, error) {
+	args, err := c.evalArguments(f)
+	if err != nil {
+		return vector{}, err
+	}
+	defer releaseVectors(args)
+	return c.apply(f, args)
+}
+
+func (c *callNode) evalArguments(f *frame) ([]vector, error) {
 	args := make([]vector, 0, len(c.args))
-	defer func() {
-		for _, a := range args {
-			a.Release()
-		}
-	}()
-	konst := !c.volatile
 	for i, a := range c.args {
 		v, err := c.evalArgument(f, i, a)
 		if err != nil {
-			return vector{}, err
+			releaseVectors(args)
+			return nil, err
 		}
 		args = append(args, v)
-		konst = konst && v.IsConstant
+	}
+	return args, nil
+}
+
+func releaseVectors(list []vector) {
+	for _, v := range list {
+		v.Release()
+	}
+}
+
+// apply computes the function of its evaluated arguments.
+func (c *callNode) apply(f *frame, args []vector) (vector, error) {
+	konst := !c.volatile
+	for _, a := range args {
+		konst = konst && a.IsConstant
 	}
 	n := f.n
 	if konst {
@@ -72,16 +78,15 @@ func (c *callNode) eval(f *frame) (vector, error) {
 		}
 		n = 1
 	}
-	if !c.o.SeesNulls {
-		for _, a := range args {
-			if a.IsConstant && vec.ValidityOf(a.Arr).Null(0) {
-				return nullVector(f, c.t)
-			}
-		}
+	if c.hasNullConstant(args) {
+		return nullVector(f, c.t)
 	}
-	if c.dict >= 0 {
-		if d, ok := args[c.dict].Arr.(*array.Dictionary); ok && d.Dictionary().Len() <= n {
-			a, err := c.runOnDictionary(f, d, args)
+	if d := c.dictionaryOf(args); d != nil {
+		if values, err := c.resultsOfValues(f, d, args); err != nil {
+			return vector{}, err
+		} else if values != nil {
+			defer values.Release()
+			a, err := mapCodes(f, d, values)
 			return vector{Arr: a}, err
 		}
 	}
@@ -90,6 +95,12 @@ func (c *callNode) eval(f *frame) (vector, error) {
 		return vector{}, addColumnToError(c.column, f.fail(err, konst))
 	}
 	return vector{Arr: a, IsConstant: konst}, nil
+}
+
+// hasNullConstant reports whether a constant NULL argument makes every result NULL.
+func (c *callNode) hasNullConstant(args []vector) bool {
+	return !c.o.SeesNulls &&
+		slices.ContainsFunc(args, func(a vector) bool { return a.IsConstant && vec.ValidityOf(a.Arr).Null(0) })
 }
 
 func (c *callNode) evalArgument(f *frame, i int, a node) (vector, error) {
@@ -107,113 +118,4 @@ func (c *callNode) runKernel(f *frame, args []vector, n int) (arrow.Array, error
 		return nil, functions.ErrStopped
 	}
 	return a, err
-}
-
-// runOnValues runs the function on the values of a dictionary.
-func (c *callNode) runOnValues(f *frame, dict arrow.Array, args []vector) (arrow.Array, error) {
-	with := append([]vector(nil), args...)
-	with[c.dict] = vector{Arr: dict}
-	return c.runKernel(f, with, dict.Len())
-}
-
-// runOnDictionary evaluates the function once per dictionary value and maps the results to the
-// rows. String results stay dictionary-encoded.
-func (c *callNode) runOnDictionary(f *frame, d *array.Dictionary, args []vector) (arrow.Array, error) {
-	vals, err := c.runOnValues(f, d.Dictionary(), args)
-	if err != nil {
-		return nil, err
-	}
-	defer vals.Release()
-	valid := vec.ValidityOf(d)
-	if vec.IsText(vals.DataType()) && vec.ValidityOf(vals).None() && vals.DataType().ID() != arrow.DICTIONARY {
-		nulls := vec.NewNulls(f.ev.mem, d.Len())
-		nulls.Merge(valid)
-		return vec.NewDictionary(f.ev.mem, vec.Codes(d), vals, &nulls), nil
-	}
-	idx := make([]int32, d.Len())
-	copy(idx, vec.Codes(d))
-	if !valid.None() {
-		for i := range idx {
-			if valid.Null(i) {
-				idx[i] = -1
-			}
-		}
-	}
-	return vec.Take(f.ev.mem, vals, idx)
-}
-
-// filter implements filterNode. For a dictionary-encoded column, it evaluates the condition once
-// per dictionary value and selects rows by their codes.
-func (c *callNode) filter(f *frame, dst []int32) ([]int32, error) {
-	if c.dict < 0 || c.t.Kind != types.Bool {
-		return filterByValue(c, f, dst)
-	}
-	col := c.args[c.dict].(*columnNode)
-	if err := f.check(col); err != nil {
-		return dst, err
-	}
-	d, ok := f.in.Cols[col.id].(*array.Dictionary)
-	if !ok || d.Dictionary().Len() > max(f.n, 1) {
-		return filterByValue(c, f, dst)
-	}
-	mask, err := c.dictionaryConditions(f, d.Dictionary())
-	if err != nil {
-		return dst, err
-	}
-	codes, valid := vec.Codes(d), vec.ValidityOf(d)
-	if f.sel == nil && valid.None() {
-		dst, out := grow(dst, f.n)
-		j := 0
-		for i, code := range codes {
-			out[j] = int32(i)
-			if mask[code] {
-				j++
-			}
-		}
-		return dst[:len(dst)+j], nil
-	}
-	for i := range f.n {
-		r := f.row(i)
-		if valid.Valid(r) && mask[codes[r]] {
-			dst = append(dst, int32(i))
-		}
-	}
-	return dst, nil
-}
-
-// dictionaryConditions evaluates the condition for each value of dict. The result is cached until
-// the dictionary changes.
-func (c *callNode) dictionaryConditions(f *frame, dict arrow.Array) ([]bool, error) {
-	if c.last != nil && vec.SameValues(c.last.dict, dict) {
-		return c.last.mask, nil
-	}
-	args := make([]vector, len(c.args))
-	for i, a := range c.args {
-		if i == c.dict {
-			continue
-		}
-		v, err := a.eval(f) // evaluating a constant cannot fail
-		if err != nil {
-			return nil, err
-		}
-		defer v.Release()
-		args[i] = v
-		if vec.ValidityOf(v.Arr).Null(0) {
-			return make([]bool, dict.Len()), nil
-		}
-	}
-	out, err := c.runOnValues(f, dict, args)
-	if err != nil {
-		return nil, err
-	}
-	defer out.Release()
-	mask := make([]bool, dict.Len())
-	bits, valid := vec.BoolsOf(out), vec.ValidityOf(out)
-	for i := range mask {
-		mask[i] = bits.At(i) && valid.Valid(i)
-	}
-	c.dropMasks()
-	dict.Retain()
-	c.last = &dictionaryMask{dict: dict, mask: mask}
-	return mask, nil
 }

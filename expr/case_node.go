@@ -17,9 +17,7 @@ type columnAssembler struct {
 
 func newColumnAssembler(f *frame) *columnAssembler {
 	p := &columnAssembler{f: f, at: make([]int32, f.n)}
-	for i := range p.at {
-		p.at[i] = -1
-	}
+	vec.Fill(p.at, -1)
 	return p
 }
 
@@ -67,7 +65,43 @@ func (c *caseNode) close() {
 	}
 }
 
+// chooseInt evaluates a CASE whose only branch and ELSE are integer constants. ok is false for any
+// other CASE.
+func (c *caseNode) chooseInt(f *frame) (_ vector, ok bool, err error) {
+	if len(c.thens) != 1 || f.n == 0 {
+		return vector{}, false, nil
+	}
+	then, thenOK := intConstant(c.thens[0])
+	els, elseOK := intConstant(c.els)
+	if !thenOK || !elseOK {
+		return vector{}, false, nil
+	}
+	hit, err := filter(c.conditions[0], f, f.ev.positions(f.n))
+	if err != nil {
+		return vector{}, true, err
+	}
+	b := vec.NewUnclearedBuilder[int64](f.ev.mem, c.t.Arrow(), f.n)
+	vec.Fill(b.Values, els)
+	for _, p := range hit {
+		b.Values[p] = then
+	}
+	f.ev.reusePositions(hit)
+	return vector{Arr: b.Finish()}, true, nil
+}
+
+// intConstant returns the value of n if it is an INT constant other than NULL.
+func intConstant(n node) (v int64, ok bool) {
+	c, ok := n.(*constNode)
+	if !ok || c.arr.DataType().ID() != arrow.INT64 || c.arr.IsNull(0) {
+		return 0, false
+	}
+	return vec.Values[int64](c.arr)[0], true
+}
+
 func (c *caseNode) eval(f *frame) (vector, error) {
+	if v, ok, err := c.chooseInt(f); ok {
+		return v, err
+	}
 	out := newColumnAssembler(f)
 	defer out.release()
 	left := vec.RowIndexes(f.n)
@@ -130,15 +164,16 @@ func filterRows(n node, f *frame, pos []int32) ([]int32, error) {
 // withoutPositions returns the set difference of two sorted position slices. The second slice must
 // be a subset of the first.
 func withoutPositions(all, some []int32) []int32 {
-	out := make([]int32, 0, len(all)-len(some))
-	for _, p := range all {
-		if len(some) > 0 && some[0] == p {
-			some = some[1:]
-		} else {
-			out = append(out, p)
+	out := make([]int32, len(all)-len(some)+1) // the loop writes one position ahead
+	kept, skipped := 0, 0
+	for skipped < len(some) { // this form compiles without unpredictable branches
+		p, same := all[kept+skipped], 0
+		if out[kept] = p; p == some[skipped] {
+			same = 1
 		}
+		kept, skipped = kept+1-same, skipped+same
 	}
-	return out
+	return append(out[:kept], all[kept+skipped:]...)
 }
 
 // lazyNode returns the node for a function that evaluates its arguments lazily.

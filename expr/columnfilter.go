@@ -85,8 +85,11 @@ func filterNulls(f *frame, valid vec.Validity, want bool, dst []int32) []int32 {
 	if valid.None() && want {
 		return dst
 	}
+	if valid.None() {
+		return appendAllRows(dst, f.n)
+	}
 	for i := range f.n {
-		if valid.None() || valid.Null(f.row(i)) == want {
+		if valid.Null(f.row(i)) == want {
 			dst = append(dst, int32(i))
 		}
 	}
@@ -142,6 +145,13 @@ func (n *columnFilter) pickText(a arrow.Array, f *frame, k []byte, out []int32) 
 		return pickIf(f, out, func(row int) bool { return n.op.Holds(bytes.Compare(r.At(row), k)) }), true
 	}
 	eq, want := r.EqualTo(k), n.op == functions.OpEq
+	if f.sel == nil && vec.IsRepeatedView(a) {
+		if eq.At(0) != want {
+			return 0, true
+		}
+		vec.SetRowIndexes(out)
+		return len(out), true
+	}
 	j := 0
 	for i := range f.n {
 		out[j] = int32(i)
@@ -194,8 +204,16 @@ func pickInts[T int8 | int16 | int32 | int64](vals []T, sel []int32, lo, hi int6
 	}
 	j := 0
 	if sel == nil {
-		for i, x := range vals[:len(out)] {
-			out[j] = int32(i)
+		vals = vals[:len(out)]
+		// A condition on a sorted column usually holds for a whole batch or not at all.
+		from := leadingInRange(vals, uint64(lo), width)
+		if j = from; from > 0 {
+			vec.SetRowIndexes(out[:from])
+		} else if width != math.MaxUint64 {
+			from = leadingInRange(vals, uint64(lo)+width+1, ^width-1)
+		}
+		for i, x := range vals[from:] {
+			out[j] = int32(from + i)
 			if uint64(int64(x))-uint64(lo) <= width {
 				j++
 			}
@@ -209,6 +227,17 @@ func pickInts[T int8 | int16 | int32 | int64](vals []T, sel []int32, lo, hi int6
 		}
 	}
 	return j
+}
+
+// leadingInRange returns a number of leading values that are all between lo and lo+width, modulo
+// 2^64. It may stop a few values early.
+func leadingInRange[T int8 | int16 | int32 | int64](vals []T, lo, width uint64) int {
+	rest := vals
+	for len(rest) >= 4 && uint64(rest[0])-lo <= width && uint64(rest[1])-lo <= width &&
+		uint64(rest[2])-lo <= width && uint64(rest[3])-lo <= width {
+		rest = rest[4:]
+	}
+	return len(vals) - len(rest)
 }
 
 // rescaledConstant converts k to the scale of column a. ok is false if a is not a decimal column or

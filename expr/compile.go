@@ -121,7 +121,7 @@ func (ev *Evaluator) compileCall(e *Call) (node, error) {
 			args[0] = once.node
 		}
 	}
-	if i := onlyColumn(args); i >= 0 && !f.Volatile && !o.CanFail && !o.SeesNulls {
+	if i := onlyVariable(args); i >= 0 && !f.Volatile && (!o.CanFail || c.isSafeForAnyValue(i)) && !o.SeesNulls {
 		if k := e.Args[i].Type().Kind; k == types.String || k == types.Bytes {
 			c.dict = i
 		}
@@ -138,18 +138,25 @@ func (ev *Evaluator) compileCall(e *Call) (node, error) {
 // onlyColumn returns the index of the column if args consists of exactly one column and any number
 // of constants. Otherwise it returns -1.
 func onlyColumn(args []node) int {
+	if at := onlyVariable(args); at >= 0 {
+		if _, ok := args[at].(*columnNode); ok {
+			return at
+		}
+	}
+	return -1
+}
+
+// onlyVariable returns the index of the only argument that is not a constant, or -1.
+func onlyVariable(args []node) int {
 	at := -1
 	for i, a := range args {
-		switch a.(type) {
-		case *constNode:
-		case *columnNode:
-			if at >= 0 {
-				return -1
-			}
-			at = i
-		default:
+		if _, ok := a.(*constNode); ok {
+			continue
+		}
+		if at >= 0 {
 			return -1
 		}
+		at = i
 	}
 	return at
 }
@@ -169,7 +176,32 @@ func (c *columnNode) eval(f *frame) (vector, error) {
 }
 func (c *columnNode) close() {}
 
-type constNode struct{ arr arrow.Array }
+type constNode struct {
+	arr      arrow.Array
+	repeated arrow.Array // the result of the last call to column, or nil
+}
+
+// column returns the constant once for each row. Batches of the same size share the column.
+func (c *constNode) column(f *frame) (arrow.Array, error) {
+	if c.repeated == nil || c.repeated.Len() != f.n {
+		c.dropColumn()
+		c.arr.Retain()
+		a, err := f.expand(vector{Arr: c.arr, IsConstant: true})
+		if dt := c.arr.DataType(); err != nil || f.n > vec.MaxBatchRows || vec.Width(dt) == 0 && !vec.IsText(dt) {
+			return a, err
+		}
+		c.repeated = a
+	}
+	c.repeated.Retain()
+	return c.repeated, nil
+}
+
+func (c *constNode) dropColumn() {
+	if c.repeated != nil {
+		c.repeated.Release()
+		c.repeated = nil
+	}
+}
 
 func (c *constNode) eval(*frame) (vector, error) {
 	c.arr.Retain()
@@ -177,6 +209,7 @@ func (c *constNode) eval(*frame) (vector, error) {
 }
 
 func (c *constNode) close() {
+	c.dropColumn()
 	if c.arr != nil {
 		c.arr.Release()
 		c.arr = nil

@@ -86,6 +86,9 @@ func NewEvaluator(e Expr, mem memory.Allocator, env *Env) (*Evaluator, error) {
 func (ev *Evaluator) Eval(in Input, sel []int32) (arrow.Array, error) {
 	f := ev.frame(in, sel)
 	defer f.release()
+	if c, ok := ev.root.(*constNode); ok {
+		return ev.checkMemory(c.column(f))
+	}
 	v, err := ev.root.eval(f)
 	if err != nil {
 		return nil, err

@@ -1,6 +1,9 @@
 package expr
 
 import (
+	"encoding/binary"
+	"math"
+	"math/bits"
 	"slices"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -23,25 +26,56 @@ func filterByValue(n node, f *frame, dst []int32) ([]int32, error) {
 		return dst, err
 	}
 	defer v.Release()
-	if f.n == 0 || v.Arr.DataType().ID() != arrow.BOOL {
-		return dst, nil // no rows, or the constant NULL
+	return appendTrueRows(dst, v, f.n), nil
+}
+
+// appendTrueRows appends the positions of the true values in a vector of n rows.
+func appendTrueRows(dst []int32, v vector, n int) []int32 {
+	if n == 0 || v.Arr.DataType().ID() != arrow.BOOL {
+		return dst // no rows, or the constant NULL
 	}
-	bits, valid := vec.BoolsOf(v.Arr), vec.ValidityOf(v.Arr)
+	values, valid := vec.BoolsOf(v.Arr), vec.ValidityOf(v.Arr)
 	if v.IsConstant {
-		if valid.Valid(0) && bits.At(0) {
-			dst = append(dst, vec.RowIndexes(f.n)...)
+		if valid.Valid(0) && values.At(0) {
+			dst = appendAllRows(dst, n)
 		}
-		return dst, nil
+		return dst
 	}
-	dst, out := grow(dst, f.n)
-	j := 0
-	for i := range f.n {
-		out[j] = int32(i)
-		if bits.At(i) {
-			j++
+	dst, out := grow(dst, n)
+	return dropNulls(dst, out[:pickTrue(values, out)], valid, nil)
+}
+
+// pickTrue writes the positions of the true values among the first len(out) rows to out, and
+// returns their number.
+func pickTrue(values vec.Bools, out []int32) (found int) {
+	from := 0
+	if bitmap, ok := values.Bits(); ok {
+		for ; from+64 <= len(out); from += 64 {
+			if binary.LittleEndian.Uint64(bitmap[from/8:]) != math.MaxUint64 {
+				break
+			}
+		}
+		vec.SetRowIndexes(out[:from])
+		for found = from; from+64 <= len(out); from += 64 {
+			for word := binary.LittleEndian.Uint64(bitmap[from/8:]); word != 0; word &= word - 1 {
+				out[found] = int32(from + bits.TrailingZeros64(word))
+				found++
+			}
 		}
 	}
-	return dropNulls(dst, out[:j], valid, nil), nil
+	for i := from; i < len(out); i++ {
+		if out[found] = int32(i); values.At(i) {
+			found++
+		}
+	}
+	return found
+}
+
+// appendAllRows appends the positions 0 to n-1.
+func appendAllRows(dst []int32, n int) []int32 {
+	dst, out := grow(dst, n)
+	vec.SetRowIndexes(out)
+	return dst[:len(dst)+n]
 }
 
 // grow ensures that dst has capacity for n more positions. It returns dst and the spare capacity.

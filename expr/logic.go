@@ -1,6 +1,8 @@
 package expr
 
 import (
+	"github.com/apache/arrow-go/v18/arrow"
+
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
@@ -13,7 +15,42 @@ type logicNode struct {
 
 func (l *logicNode) close() { closeAll(l.args) }
 
+// combineBits evaluates every argument for all rows and combines the bitmaps. It returns nil unless
+// each argument compares an integer column without NULLs with a constant, which is cheap and
+// cannot fail.
+func (l *logicNode) combineBits(f *frame) (arrow.Array, error) {
+	for _, a := range l.args {
+		c, ok := a.(*columnFilter)
+		if !ok || f.n < 2 || c.value == nil || f.check(c.col) != nil || !c.col.t.IsInt() && !c.col.t.HasClock() ||
+			!vec.ValidityOf(f.in.Cols[c.col.id]).None() {
+			return nil, nil
+		}
+	}
+	out := vec.NewBools(f.ev.mem, f.n)
+	defer out.Release()
+	result := out.Bits()
+	for i, a := range l.args {
+		v, err := a.eval(f)
+		if err != nil {
+			return nil, err
+		}
+		bits, _ := vec.BoolsOf(v.Arr).Bits() // a kernel's result has no offset
+		for at := range result {
+			if i == 0 || l.or {
+				result[at] |= bits[at]
+			} else {
+				result[at] &= bits[at]
+			}
+		}
+		v.Release()
+	}
+	return out.Finish(), nil
+}
+
 func (l *logicNode) eval(f *frame) (vector, error) {
+	if a, err := l.combineBits(f); a != nil || err != nil {
+		return vector{Arr: a}, err
+	}
 	out := vec.NewBools(f.ev.mem, f.n)
 	defer out.Release()
 	unknown := make([]bool, f.n) // undecided rows that have seen a NULL

@@ -127,7 +127,7 @@ func textTest(a arrow.Array, op connect.Comparison, want []byte) func(i int) boo
 	if !vec.IsText(a.DataType()) {
 		return nil
 	}
-	if d, ok := a.(*array.Dictionary); ok {
+	if d, ok := a.(*array.Dictionary); ok && d.Dictionary().Len() <= d.Len() {
 		one := textTest(d.Dictionary(), op, want)
 		table := make([]bool, d.Dictionary().Len())
 		for i := range table {

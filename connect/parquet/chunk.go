@@ -48,7 +48,7 @@ func newChunk(l *leaf, mem memory.Allocator, c *meta.Chunk, win chunkWindow, exp
 	win.end = end
 	col := l.column(mem)
 	if t, ok := col.(*textColumn); ok {
-		t.views = l.nested && l.finish == nil
+		t.views, t.chunkValues = l.nested && l.finish == nil, c.Values
 	}
 	return &chunk{
 		leaf: l, col: col, mem: mem, win: win, pos: start, left: c.Values, kind: c.Codec, first: true,

@@ -26,6 +26,8 @@ type textColumn struct {
 	hint  int  // expected rows per batch
 	views bool // always produce views, as nested columns require
 
+	chunkValues int64 // number of values in the chunk
+
 	// The dictionary is held both as an array and as views into buffer 0.
 	dict      arrow.Array
 	dictViews []recast.View
@@ -169,7 +171,7 @@ func (c *textColumn) read(rows int, mask []uint8, valid int) error {
 		return nil // do not choose a layout until there are rows
 	}
 	if c.rows == 0 {
-		c.coded = c.isCoded && !c.views && c.dict.Len()*recast.DictShare <= max(c.hint, rows)
+		c.coded = c.isCoded && !c.views && c.isWorthCoding(max(c.hint, rows))
 	} else if c.coded && !c.isCoded {
 		c.expand()
 	}
@@ -197,6 +199,20 @@ func (c *textColumn) read(rows int, mask []uint8, valid int) error {
 	c.clearNulls(rows, mask, valid)
 	c.add(rows, mask, valid)
 	return nil
+}
+
+// A dictionary that is too large for a single batch stays encoded if it has at most
+// maxSharedDictionary times as many values as a batch has rows, and if the chunk has at least
+// minUsesPerValue rows for each value. Functions cache their results for such a dictionary.
+const (
+	maxSharedDictionary = 2
+	minUsesPerValue     = 8
+)
+
+// isWorthCoding reports whether batches of the given size should be dictionary-encoded.
+func (c *textColumn) isWorthCoding(rows int) bool {
+	n := c.dict.Len()
+	return n*recast.DictShare <= rows || n <= maxSharedDictionary*rows && int64(n)*minUsesPerValue <= c.chunkValues
 }
 
 // clearNulls zeroes the elements of NULL rows, in which spreadValues leaves stale values.

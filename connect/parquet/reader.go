@@ -30,6 +30,7 @@ type reader struct {
 	done  bool
 
 	expansion *scan.Expansion
+	names     arrow.Array // the last result of fileNames, or nil
 }
 
 func newReader(ctx context.Context, s *Source, from, to int, sc connect.Scan) (*reader, error) {
@@ -155,11 +156,29 @@ func (r *reader) finish(stored []arrow.Array, first int64, rows int) *connect.Ba
 		case connect.PseudoOffset:
 			b.Columns[i] = pseudo.IntColumn(r.scan.Alloc, i, rows, func(row int) int64 { return first + int64(row) })
 		default:
-			b.Columns[i] = pseudo.ConstantColumn(r.scan.Alloc, i, rows, r.src.display)
+			b.Columns[i] = r.fileNames(i, rows)
 		}
 	}
 	r.stats.Rows += int64(rows)
 	return b
+}
+
+// fileNames returns a column that has the file's name in every row. Batches of the same size share
+// the column.
+func (r *reader) fileNames(ordinal, rows int) arrow.Array {
+	if r.names == nil || r.names.Len() != rows {
+		r.dropFileNames()
+		r.names = pseudo.ConstantColumn(r.scan.Alloc, ordinal, rows, r.src.display)
+	}
+	r.names.Retain()
+	return r.names
+}
+
+func (r *reader) dropFileNames() {
+	if r.names != nil {
+		r.names.Release()
+		r.names = nil
+	}
 }
 
 // Stats returns the reader's statistics so far. The byte count includes pages and read-ahead.
@@ -168,6 +187,7 @@ func (r *reader) Stats() connect.Stats { return r.stats }
 // Close releases the reader's resources.
 func (r *reader) Close() error {
 	r.closeGroup()
+	r.dropFileNames()
 	if !r.done && r.src.readers.Add(-1) == 0 {
 		r.src.pools.Trim() // a source may stay open for a long time in a multi-file scan
 	}

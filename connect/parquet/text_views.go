@@ -51,11 +51,9 @@ func (c *textColumn) gather(dst []recast.View, mask []uint8) error {
 func (c *textColumn) lookUp(dst []recast.View, codes []int32) {
 	buf := c.buffer(c.dictBuf)
 	for i, code := range codes {
-		v := c.dictViews[code]
-		if v.Size > recast.InlineMax {
-			v.Buf = buf
+		if dst[i] = c.dictViews[code]; buf != 0 && dst[i].Size > recast.InlineMax {
+			dst[i].Buf = buf
 		}
-		dst[i] = v
 	}
 }
 
@@ -127,7 +125,7 @@ func (c *textColumn) readViews(dst []recast.View, mask []uint8) error {
 		if !c.ascii && !utf8.Valid(v) {
 			return notUTF8(mask, i)
 		}
-		dst[i] = recast.ViewOf(v, buf, base+s.Off)
+		dst[i].Set(v, buf, base+s.Off)
 	}
 	return nil
 }

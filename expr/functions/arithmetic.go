@@ -35,7 +35,7 @@ func intKernel(
 	sign string, fast func(z []int64, x, y *column[int64]) bool, exact func(x, y int64) (int64, bool),
 ) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
-		b := vec.NewFixedBuilder[int64](c.mem, c.t.Arrow(), c.n)
+		b := vec.NewUnclearedBuilder[int64](c.mem, c.t.Arrow(), c.n)
 		x, y := fixed[int64](c.args[0]), fixed[int64](c.args[1])
 		c.nullsOf(&b.Nulls)
 		if !fast(b.Values, &x, &y) {
@@ -200,13 +200,25 @@ func modKernel(c *kernelCall) (arrow.Array, error) {
 	if y.mask != 0 || x.mask == 0 || y.Null(0) || y.v[0] <= 0 {
 		return modEach(c)
 	}
-	b := vec.NewFixedBuilder[int64](c.mem, c.t.Arrow(), c.n)
+	b := vec.NewUnclearedBuilder[int64](c.mem, c.t.Arrow(), c.n)
 	c.nullsOf(&b.Nulls)
 	v, k := columnAndConstant(&x, &y)
-	for i, p := range v[:len(b.Values)] {
-		b.Values[i] = p % k
-	}
+	modByConstant(b.Values, v[:len(b.Values)], uint64(k))
 	return b.Finish(), nil
+}
+
+// modByConstant sets z[i] to v[i] % k for a positive k. It multiplies by the reciprocal of k, which
+// gives the quotient or one less.
+func modByConstant(z, v []int64, k uint64) {
+	reciprocal := math.MaxUint64 / k
+	z = z[:len(v)]
+	for i, p := range v {
+		sign := p >> 63
+		abs := uint64(p ^ sign - sign)
+		quotient, _ := bits.Mul64(abs, reciprocal)
+		rest := abs - quotient*k
+		z[i] = int64(min(rest, rest-k)) ^ sign - sign // rest-k wraps around unless rest >= k
+	}
 }
 
 var modEach = tryBinaryKernel(intIn, intIn, intOut, modInts)

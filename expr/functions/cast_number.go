@@ -81,6 +81,9 @@ func fromIntKernel(from, to types.Type, try bool, read argumentReader[int64]) ke
 	case types.Float64:
 		return floatKernelOf(from)
 	case types.Decimal:
+		if from.Kind == types.Int64 && to.Scale == 0 && to.Precision >= int64Digits {
+			return intsAsDecimals
+		}
 		return conversionKernel(read, fixedOut[decimal128.Num], try, func(x int64) (decimal128.Num, error) {
 			d, ok := Rescale(decimal128.FromI64(x), 0, to.Scale, to.Precision)
 			if !ok {
@@ -90,6 +93,18 @@ func fromIntKernel(from, to types.Type, try bool, read argumentReader[int64]) ke
 		})
 	}
 	return nil
+}
+
+// int64Digits is the precision of a DECIMAL that holds every INT.
+const int64Digits = 19
+
+func intsAsDecimals(c *kernelCall) (arrow.Array, error) {
+	b := vec.NewUnclearedBuilder[decimal128.Num](c.mem, c.t.Arrow(), c.n)
+	c.nullsOf(&b.Nulls)
+	for i, v := range vec.Values[int64](c.args[0].Arr) {
+		b.Values[i] = decimal128.New(v>>63, uint64(v))
+	}
+	return b.Finish(), nil
 }
 
 // widenKernel returns the kernel that casts a narrower integer to INT. It uses specialized loops

@@ -25,6 +25,9 @@ func printKernel(from types.Type) kernel {
 	if from.HasClock() {
 		return printWith(wallIn, text.AppendTimestampSpace)
 	}
+	if from.Kind == types.Int64 {
+		return printInts
+	}
 	return func(c *kernelCall) (arrow.Array, error) {
 		print, mask := c.printer(c.args[0].Arr, false), c.args[0].Mask()
 		var buf []byte
@@ -33,6 +36,19 @@ func printKernel(from types.Type) kernel {
 			return buf, err
 		})
 	}
+}
+
+func printInts(c *kernelCall) (arrow.Array, error) {
+	x, b := fixed[int64](c.args[0]), vec.NewViewBuilder(c.mem, c.t.Arrow(), c.n)
+	var buf [32]byte
+	for i := range c.n {
+		if x.Null(i & x.mask) {
+			b.AppendNull()
+		} else {
+			b.Append(text.AppendInt(buf[:0], x.at(i)))
+		}
+	}
+	return b.Finish(), nil
 }
 
 func printWith[T any](read argumentReader[T], f func([]byte, T) []byte) kernel {

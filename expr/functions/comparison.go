@@ -2,6 +2,7 @@ package functions
 
 import (
 	"bytes"
+	"math"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/decimal128"
@@ -89,7 +90,11 @@ func compareKernel(op CompareOp) kernel {
 }
 
 func compareInts[T int8 | int16 | int32 | int64](x, y column[T], n int, set uint, bits []byte) {
-	for i := range n {
+	from := 0
+	if x.mask != 0 && y.mask == 0 {
+		from = compareWithConstant(x.v[:n], int64(y.v[0]), set, bits)
+	}
+	for i := from; i < n; i++ {
 		p, q := x.at(i), y.at(i)
 		c := uint(1)
 		if p > q {
@@ -100,6 +105,36 @@ func compareInts[T int8 | int16 | int32 | int64](x, y column[T], n int, set uint
 		}
 		bits[i>>3] |= byte(set>>c&1) << (i & 7)
 	}
+}
+
+// compareWithConstant compares whole bytes of rows, and returns the number of those rows. The set
+// argument is the result of CompareOp.outcomes.
+func compareWithConstant[T int8 | int16 | int32 | int64](vals []T, k int64, set uint, bits []byte) int {
+	// Every comparison is a test for a range that includes k, or the negation of such a test.
+	var negate byte
+	if set&2 == 0 {
+		set, negate = ^set, 0xff
+	}
+	low, high := k, k
+	if set&1 != 0 {
+		low = math.MinInt64
+	}
+	if set&4 != 0 {
+		high = math.MaxInt64
+	}
+	start, width := uint64(low), uint64(high)-uint64(low)
+	in := func(v T) (bit byte) {
+		if uint64(v)-start <= width {
+			bit = 1
+		}
+		return bit
+	}
+	for i := range bits[:len(vals)/8] {
+		v := (*[8]T)(vals[8*i:])
+		bits[i] = negate ^ (in(v[0]) | in(v[1])<<1 | in(v[2])<<2 | in(v[3])<<3 |
+			in(v[4])<<4 | in(v[5])<<5 | in(v[6])<<6 | in(v[7])<<7)
+	}
+	return len(vals) &^ 7
 }
 
 // textEquality returns a function that returns 0 for equal strings and 1 otherwise. It does not
@@ -143,6 +178,9 @@ func nullKernel(want bool) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		b := vec.NewBools(c.mem, c.n)
 		valid, mask := vec.ValidityOf(c.args[0].Arr), c.args[0].Mask()
+		if valid.None() && want {
+			return b.Finish(), nil
+		}
 		for i := range c.n {
 			if valid.Null(i&mask) == want {
 				b.SetTrue(i)
@@ -156,7 +194,15 @@ func notKernel(c *kernelCall) (arrow.Array, error) {
 	b := vec.NewBools(c.mem, c.n)
 	c.nullsOf(&b.Nulls)
 	x, mask := vec.BoolsOf(c.args[0].Arr), c.args[0].Mask()
-	for i := range c.n {
+	from := 0
+	if bits, ok := x.Bits(); ok && mask != 0 {
+		out := b.Bits()
+		for i, v := range bits[:c.n/8] {
+			out[i] = ^v
+		}
+		from = c.n &^ 7
+	}
+	for i := from; i < c.n; i++ {
 		if !x.At(i & mask) {
 			b.SetTrue(i)
 		}

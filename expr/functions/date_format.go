@@ -3,6 +3,7 @@ package functions
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 
 	"github.com/rainsql/rainsql/expr/text"
+	"github.com/rainsql/rainsql/expr/vec"
 )
 
 func dateFormatFunctions() []*Entry {
@@ -42,6 +44,11 @@ func printTimes(c *kernelCall) (arrow.Array, error) {
 	if dt, ok := c.args[0].Arr.DataType().(*arrow.TimestampType); ok && dt.TimeZone == "" {
 		zone = noZone
 	}
+	if times := fixed[int64](c.args[0]); c.n > 1 && c.args[1].IsConstant && times.mask != 0 && times.None() {
+		if f, err := c.format(form(0)); err == nil && !f.hasFractions() {
+			return printSeconds(c, times.v, zone, f)
+		}
+	}
 	// Consecutive rows usually have the same format, and in logs often the same second.
 	var (
 		buf          []byte
@@ -57,15 +64,43 @@ func printTimes(c *kernelCall) (arrow.Array, error) {
 				return nil, err
 			}
 			format = next
-			hasFractions = slices.ContainsFunc(f.parts, func(p formatPart) bool {
-				return p.spec == 'f' || p.spec == 'g' || p.spec == 'n'
-			})
+			hasFractions = f.hasFractions()
 		} else if !hasFractions && at.Unix() == second {
 			return buf, nil
 		}
 		buf, second = appendTime(buf[:0], at.In(zone), f.parts), at.Unix()
 		return buf, nil
 	})
+}
+
+// printSeconds formats timestamps with a format that has no fractions of a second. It formats each
+// run of rows in the same second once.
+func printSeconds(c *kernelCall, times []int64, zone *time.Location, f *timeFormat) (arrow.Array, error) {
+	b := vec.NewViewBuilder(c.mem, c.t.Arrow(), c.n)
+	var buf []byte
+	for from, to, runs := 0, 0, 0; from < len(times); from, runs = to, runs+1 {
+		if runs%rowsPerStopCheck == 0 && c.env.IsStopped() {
+			b.Release()
+			return nil, ErrStopped
+		}
+		at := time.UnixMicro(times[from])
+		start := uint64(times[from]) - uint64(at.Nanosecond()/1000)
+		nearLimit := times[from] > math.MaxInt64-usSecond || times[from] < math.MinInt64+usSecond
+		for to = from + 1; to < len(times) && !nearLimit && uint64(times[to])-start < usSecond; {
+			to++
+		}
+		buf = appendTime(buf[:0], at.In(zone), f.parts)
+		if b.Append(buf); c.memoryError() != nil {
+			b.Release()
+			return nil, c.memoryError()
+		}
+		b.Repeat(to - from - 1)
+	}
+	return b.Finish(), nil
+}
+
+func (f *timeFormat) hasFractions() bool {
+	return slices.ContainsFunc(f.parts, func(p formatPart) bool { return strings.IndexByte("fgn", p.spec) >= 0 })
 }
 
 // A timeFormat is a parsed strftime or strptime format.

@@ -131,12 +131,12 @@ func dateFunctions() []*Entry {
 			"or an origin", "time_bucket(INTERVAL '15 minutes', TIMESTAMP '2026-01-31 10:20:00')",
 			"2026-01-31 10:15:00").
 			addFailingOverload("INTERVAL, TIMESTAMP -> TIMESTAMP", inZone(func(z *text.Zone) kernel {
-				return tryBinaryKernel(intervalIn, stampIn, stampOut,
+				return withFixedBuckets(z, tryBinaryKernel(intervalIn, stampIn, stampOut,
 					func(w arrow.MonthDayNanoInterval, t arrow.Timestamp) (arrow.Timestamp, error) {
 						return bucketIn(z, w, t, func(t arrow.Timestamp) (arrow.Timestamp, error) {
 							return timeBucket(w, t)
 						})
-					})
+					}))
 			})).
 			addFailingOverload("INTERVAL, DATE -> DATE",
 				tryBinaryKernel(intervalIn, dateIn, dateOut,

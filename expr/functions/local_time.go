@@ -7,6 +7,7 @@ import (
 
 	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/expr/vec"
 )
 
 // CheckZone returns an error if the named time zone does not exist.
@@ -151,6 +152,9 @@ func dateDifferenceKernel(count func(p datePart, a, b arrow.Timestamp) (int64, e
 func partsOf(z *text.Zone) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		names, times := textIn(c.args[0]), stampIn(c.args[1])
+		if out := partsOfUTC(c, z); out != nil {
+			return out, nil
+		}
 		name := ""
 		p, err := parsePart(name)
 		return mapRows(c, intOut(c), func(i int) (int64, error) {
@@ -172,6 +176,32 @@ func partsOf(z *text.Zone) kernel {
 			}
 		})
 	}
+}
+
+// partsOfUTC is the fast path of partsOf for a constant part of finite timestamps in UTC. It
+// returns nil in any other case.
+func partsOfUTC(c *kernelCall, z *text.Zone) arrow.Array {
+	times := fixed[arrow.Timestamp](c.args[1])
+	if z.Location != time.UTC || !c.args[0].IsConstant || times.mask == 0 || !times.None() {
+		return nil
+	}
+	p, err := parsePart(textIn(c.args[0])(0))
+	if err != nil {
+		return nil
+	}
+	b := vec.NewUnclearedBuilder[int64](c.mem, c.t.Arrow(), c.n)
+	defer b.Release()
+	for i, t := range times.v {
+		switch {
+		case i > 0 && t == times.v[i-1]:
+			b.Values[i] = b.Values[i-1]
+		case isInfinite(t):
+			return nil
+		default:
+			b.Values[i] = p.extract(t)
+		}
+	}
+	return b.Finish()
 }
 
 // bucketIn implements time_bucket in zone z. The start function returns the start of the bucket for

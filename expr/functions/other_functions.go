@@ -56,8 +56,7 @@ func typeKernel(c *kernelCall) (arrow.Array, error) {
 }
 
 func hashKernel(c *kernelCall) (arrow.Array, error) {
-	b := vec.NewFixedBuilder[int64](c.mem, c.t.Arrow(), c.n)
-	sums := make([]uint64, c.n)
+	b := vec.NewUnclearedBuilder[uint64](c.mem, c.t.Arrow(), c.n)
 	for k, a := range c.args {
 		arr := a.Arr
 		if a.IsConstant {
@@ -69,11 +68,8 @@ func hashKernel(c *kernelCall) (arrow.Array, error) {
 		} else {
 			arr.Retain()
 		}
-		vec.Hash(arr, sums, k > 0)
+		vec.Hash(arr, b.Values, k > 0)
 		arr.Release()
-	}
-	for i, h := range sums {
-		b.Values[i] = int64(h)
 	}
 	return b.Finish(), nil
 }

@@ -24,7 +24,8 @@ func regexpFunctions() []*Entry {
 		newEntry("regexp_extract", "extracts the first match of a regular expression, or the given capture group; "+
 			"empty string if there is no match", `regexp_extract('a=12', '=(\d+)', 1)`, "12").
 			addFailingOverload("STRING, STRING -> STRING", extractKernel).setArgumentCheck(checkPattern(-1)).
-			addFailingOverload("STRING, STRING, INT -> STRING", extractKernel).setArgumentCheck(checkPattern(-1)),
+			addFailingOverload("STRING, STRING, INT -> STRING", extractKernel).setArgumentCheck(checkPattern(-1)).
+			setNoLonger(),
 		newEntry("regexp_extract_all",
 			"list of all matches of a regular expression, or of the given capture group in each match",
 			`regexp_extract_all('a1b22', '\d+')`, `["1","22"]`).

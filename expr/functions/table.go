@@ -63,6 +63,8 @@ type Overload struct {
 	// SharesList is set if the kernel reads its first argument, a LIST, through Vector.position. A
 	// lambda's body then need not copy the list for each element.
 	SharesList bool
+	// NoLonger is set if the result is a string not much longer than the first argument.
+	NoLonger bool
 }
 
 // A kernel evaluates a function over a batch. It returns a column of c.n rows that the caller owns.
@@ -134,6 +136,14 @@ func (e *Entry) setResultType(f func(args []Arg) (types.Type, error)) *Entry {
 // overload.
 func (e *Entry) setArgumentCheck(f func(args []Arg) (at int, err error)) *Entry {
 	e.Overloads[len(e.Overloads)-1].check = f
+	return e
+}
+
+// setNoLonger sets Overload.NoLonger for all overloads so far.
+func (e *Entry) setNoLonger() *Entry {
+	for i := range e.Overloads {
+		e.Overloads[i].NoLonger = true
+	}
 	return e
 }
 

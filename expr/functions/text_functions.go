@@ -39,9 +39,9 @@ func textFunctions() []*Entry {
 		newEntry("strlen", "length of a string in UTF-8 bytes", "strlen('Köln')", "5").alias("octet_length",
 			"byte_length").addOverload("STRING -> INT", size).addOverload("BYTES -> INT", size),
 		newEntry("lower", "converts a string to lowercase", "lower('ÄBC')", "äbc").alias("lcase").
-			addOverload("STRING -> STRING", appendText(1, lower)),
+			addOverload("STRING -> STRING", appendText(1, lower)).setNoLonger(),
 		newEntry("upper", "converts a string to uppercase", "upper('äbc')", "ÄBC").alias("ucase").
-			addOverload("STRING -> STRING", appendText(1, upper)),
+			addOverload("STRING -> STRING", appendText(1, upper)).setNoLonger(),
 		trimEntry("trim", "removes spaces (but not other whitespace) from both ends of a string, or removes any of "+
 			"the characters in the second argument", "trim('  rain ')", "rain", strings.Trim, strings.TrimFunc),
 		trimEntry("ltrim", "like trim, but removes only leading characters", "ltrim('xxa', 'x')", "a", strings.TrimLeft,
@@ -50,11 +50,11 @@ func textFunctions() []*Entry {
 			strings.TrimRight, strings.TrimRightFunc),
 		newEntry("substring", "substring that starts at a 1-based position and has an optional length; "+
 			"a negative position counts from the end", "substring('rainsql', 5, 3)", "sql").alias("substr").
-			addOverload("STRING, INT -> STRING", sub2).addOverload("STRING, INT, INT -> STRING", sub3),
+			addOverload("STRING, INT -> STRING", sub2).addOverload("STRING, INT, INT -> STRING", sub3).setNoLonger(),
 		newEntry("left", "first n characters; if n is negative, all but the last -n characters", "left('rainsql', 4)",
-			"rain").addOverload("STRING, INT -> STRING", binaryKernel(textIn, intIn, textOut, left)),
+			"rain").addOverload("STRING, INT -> STRING", binaryKernel(textIn, intIn, textOut, left)).setNoLonger(),
 		newEntry("right", "last n characters; if n is negative, all but the first -n characters", "right('rainsql', 3)",
-			"sql").addOverload("STRING, INT -> STRING", binaryKernel(textIn, intIn, textOut, right)),
+			"sql").addOverload("STRING, INT -> STRING", binaryKernel(textIn, intIn, textOut, right)).setNoLonger(),
 		newEntry("lpad", "pads a string on the left with the third argument to the given length, "+
 			"or truncates it to that length", "lpad('7', 3, '0')", "007").
 			addFailingOverload("STRING, INT, STRING -> STRING", padKernel(true)),
@@ -94,7 +94,8 @@ func textFunctions() []*Entry {
 			"strpos('rainsql', 'sql')", "5").alias("instr", "position").addOverload("STRING, STRING -> INT", position),
 		newEntry("split_part", "splits a string on a delimiter and returns the part at a 1-based index; "+
 			"a negative index counts from the end", "split_part('a,b,c', ',', 2)", "b").
-			addOverload("STRING, STRING, INT -> STRING", ternaryKernel(textIn, textIn, intIn, textOut, splitPart)),
+			addOverload("STRING, STRING, INT -> STRING", ternaryKernel(textIn, textIn, intIn, textOut, splitPart)).
+			setNoLonger(),
 		newEntry("string_split", "splits a string on a delimiter into a list", "string_split('a,b', ',')", `["a","b"]`).
 			alias("split", "str_split", "string_to_array").
 			addOverload("STRING, STRING -> LIST<STRING>", splitKernel),
@@ -183,7 +184,7 @@ func trimEntry(
 				set[r] = true
 			}
 			return by(s, func(r rune) bool { return set[r] })
-		}))
+		})).setNoLonger()
 }
 
 // byteOfCharacter returns the byte offset of character n in s, or len(s) if s is shorter.

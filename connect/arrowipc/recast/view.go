@@ -37,6 +37,16 @@ func ViewOf(v []byte, buf, off int32) View {
 	return w
 }
 
+// Set is like ViewOf, but writes the view in place, which is faster in a loop.
+func (v *View) Set(value []byte, buf, off int32) {
+	if len(value) > InlineMax {
+		v.Size, v.prefix, v.Buf, v.Off = int32(len(value)), [4]byte(value), buf, off
+		return
+	}
+	*v = View{Size: int32(len(value))}
+	copy(v.Inline(), value)
+}
+
 // Inline returns the view's storage for a short value. The slice aliases v.
 func (v *View) Inline() []byte { return unsafe.Slice(&v.prefix[0], InlineMax) }
 
@@ -52,6 +62,12 @@ func Slice[T any](b []byte) []T {
 
 // IsASCII reports whether b contains only ASCII, which implies that it is valid UTF-8.
 func IsASCII(b []byte) bool {
+	for ; len(b) >= 64; b = b[64:] {
+		w := (*[8]uint64)(unsafe.Pointer(&b[0]))
+		if (w[0]|w[1]|w[2]|w[3]|w[4]|w[5]|w[6]|w[7])&0x8080808080808080 != 0 {
+			return false
+		}
+	}
 	for len(b) >= 8 {
 		if *(*uint64)(unsafe.Pointer(&b[0]))&0x8080808080808080 != 0 {
 			return false
