@@ -85,7 +85,16 @@ var finalQueries = []string{
 	"FROM a ASOF JOIN (FROM b DISTINCT ON (k, ts)) AS b ON a.k = b.k AND a.ts >= b.ts TRANSFORM a.id, b.id AS other",
 	"FROM a LEFT ASOF JOIN b ON a.k = b.k AND a.ts > b.ts WITHIN 20s TRANSFORM a.id, b.ts",
 
+	// the best groups of each window
+	"FROM a AGGREGATE count(*) AS n BY k, hop(ts, 20s, 5s) " +
+		"EXTEND max(n) OVER (PARTITION BY window_start) AS m FILTER n = m",
+	"FROM a AGGREGATE sum(x) AS t BY k, tumble(ts, 20s) " +
+		"EXTEND rank() OVER (PARTITION BY window_end ORDER BY t) AS r FILTER r <= 2",
+	"FROM a AGGREGATE count(*) AS n BY k, tumble(ts, 20s) " +
+		"EXTEND row_number() OVER (PARTITION BY window_end ORDER BY n, k) AS r FILTER r = 1",
+
 	// sessions
+	"FROM a AGGREGATE min(ts) AS first, max(s) AS m, avg(x + 1) FILTER (WHERE id > 9) AS t BY k % 2, session(ts, 2s)",
 	"FROM a AGGREGATE count(*) AS n, sum(x) AS t BY k, session(ts, 10s) FILTER window_end - window_start > 10s",
 	"SELECT window_start, window_end, list(id) AS ids, first(s) AS f, median(x) AS m, count(DISTINCT x) AS d " +
 		"FROM a GROUP BY session(ts, 3s)",
@@ -158,6 +167,24 @@ func TestWatermarks(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// Rows that are exactly one gap apart share a session. Rows on both sides of the Unix epoch that
+// are further apart do not.
+func TestSessionBoundaries(t *testing.T) {
+	t.Chdir(t.TempDir())
+	rows := "ts\n1969-12-31 23:59:44\n1969-12-31 23:59:54\n1970-01-01 00:00:06\n1970-01-01 00:00:09\n" +
+		"1970-01-01 00:00:19\n1970-01-01 00:00:29.000001\n"
+	check(t, os.WriteFile("a.csv", []byte(rows), 0o600))
+	runCrashingJob(t, rand.New(rand.NewPCG(1, 2)), func(string) []int64 { return []int64{int64(len(rows))} }, false,
+		"FROM './a.csv' (columns = (ts TIMESTAMP)) FOLLOW EVENT TIME ts AGGREGATE count(*) AS n BY session(ts, 10s) "+
+			"TRANSFORM epoch_ms(window_start) AS first, epoch_ms(window_end) AS last, n "+
+			"INTO 'out.csv' (mode = 'append')")
+	got, err := enginetest.Run(t, engine.Config{Store: sdfs.Config{Dir: "store"}}, nil, "test", "FROM 'out.csv'")
+	check(t, err)
+	if want := "first,last,n\n-16000,4000,2\n6000,29000,3\n29000,39000,1\n"; got != want {
+		t.Errorf("got:\n%s\nwant:\n%s", got, want)
 	}
 }
 

@@ -156,7 +156,7 @@ func noteGroups(t *boundTable, agg *logical.Aggregate, windows *aggregateContext
 		if s := windows.session; s != nil {
 			agg.Stream.Session = &logical.SessionWindow{
 				Text: "session(" + expr.String(s.time) + ", " + shortDuration(s.gap) + ")", Start: s.start.ID,
-				End: s.end.ID,
+				End: s.end.ID, Gap: s.gap,
 			}
 		}
 	}

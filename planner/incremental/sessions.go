@@ -1,9 +1,11 @@
 package incremental
 
 import (
+	"math"
 	"slices"
 
 	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
@@ -27,18 +29,21 @@ func (c *converter) closingSessions(n *logical.Aggregate, d demand) (_ relation,
 		r = c.inArrivalOrder(r)
 		n = withOrder(n, r.order)
 	}
-	var p *logical.AggregatePhase
-	partial := inChunks(r, "aggregate "+n.Stream.What, func(chunk relation) logical.Node {
-		for _, step := range steps {
-			if project, ok := step.(*logical.Project); ok {
-				chunk = chunk.project(project.Items)
-			} else {
-				chunk = c.perEpoch(chunk, step)
+	p := c.partial(nil, n)
+	partial := c.sessionSlots(r, n, steps, p)
+	if partial == nil {
+		partial = inChunks(r, "aggregate "+n.Stream.What, func(chunk relation) logical.Node {
+			for _, step := range steps {
+				if project, ok := step.(*logical.Project); ok {
+					chunk = chunk.project(project.Items)
+				} else {
+					chunk = c.perEpoch(chunk, step)
+				}
 			}
-		}
-		p = c.partial(chunk.node, n)
-		return p
-	})
+			p = c.partial(chunk.node, n)
+			return p
+		})
+	}
 	s := n.Stream.Session
 	var start, end logical.Column
 	keys := slices.DeleteFunc(keyColumns(n), func(k logical.Column) bool {
@@ -71,6 +76,68 @@ func (c *converter) closingSessions(n *logical.Aggregate, d demand) (_ relation,
 		out.order = append(out.order, logical.SortKey{Column: k})
 	}
 	return sortedPerEpoch(out, d.order), true
+}
+
+// sessionSlots computes parts of sessions without sorting the rows. It divides time into slots as
+// long as the gap. The rows of a key within one slot belong to the same session, so a hash
+// aggregate can combine them. The result has the columns of p. It is nil if an aggregate needs the
+// order of the rows or the bounds of their session.
+func (c *converter) sessionSlots(
+	r relation, n *logical.Aggregate, steps []logical.Node, p *logical.AggregatePhase,
+) logical.Node {
+	if !n.HasMergeableStates() || isOrdered(n) {
+		return nil
+	}
+	var bounds []logical.AggItem // the first and the last time of a session
+	for _, step := range slices.Backward(steps) {
+		if slices.ContainsFunc(logical.Exprs(step), expr.Volatile) {
+			return nil
+		}
+		if project, ok := step.(*logical.Project); ok {
+			n = logical.MapExprs(n, func(e expr.Expr) expr.Expr { return inlined(e, project) }).(*logical.Aggregate)
+		} else if bounds == nil {
+			for _, it := range step.(*logical.Window).Items {
+				if it.Agg == nil || it.Agg.Fn != "min" && it.Agg.Fn != "max" {
+					return nil
+				}
+				bounds = append(bounds, logical.AggItem{Column: it.Column, Call: it.Agg})
+			}
+		}
+	}
+	time, session := steps[0].(*logical.Window).Order[0].Column, n.Stream.Session
+	micros := expr.MustCall("epoch_us", time.Ref())
+	// The remainder has the sign of the time, so the sign must separate the two slots around zero.
+	slot := &logical.Aggregate{Aggs: slices.Clone(n.Aggs), Keys: []logical.Item{
+		{
+			Column: c.newColumn("slot", types.INT),
+			Expr:   expr.MustCall("-", micros, expr.MustCall("%", micros, integer(session.Gap))),
+		},
+		{Column: c.newColumn("sign", types.INT), Expr: expr.MustCall("&", micros, integer(math.MinInt64))},
+	}}
+	states := slices.Clone(p.States)
+	for _, b := range bounds { // the state of min or max is its result
+		b.Call = expr.MustAggregate(b.Call.Fn, nil, time.Ref())
+		slot.Aggs, states = append(slot.Aggs, b), append(states, b.Column)
+	}
+	items := slices.Clone(n.Keys)
+	for i, k := range n.Keys {
+		if k.ID != session.Start && k.ID != session.End {
+			slot.Keys, items[i].Expr = append(slot.Keys, k), k.Ref()
+		} else if !readsOnly(k.Expr, states[len(p.States):]) {
+			return nil
+		}
+	}
+	if slices.ContainsFunc(logical.Exprs(slot), func(e expr.Expr) bool { return !readsOnly(e, r.cols) }) {
+		return nil
+	}
+	partial := c.partial(r.node, slot)
+	partial.States = states
+	return &logical.Project{Input: partial, Items: append(items, passed(p.States)...)}
+}
+
+// readsOnly reports whether e reads no columns other than the given ones.
+func readsOnly(e expr.Expr, cols []logical.Column) bool {
+	return !slices.ContainsFunc(expr.Columns(e), func(id int) bool { return !hasColumn(cols, logical.Column{ID: id}) })
 }
 
 // sessionSteps returns the nodes that assign the rows of n to sessions, from the bottom up. It

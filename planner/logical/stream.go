@@ -122,6 +122,7 @@ type StreamGroups struct {
 type SessionWindow struct {
 	Text       string // the call in normalized form
 	Start, End int    // IDs of the key columns
+	Gap        int64  // in microseconds
 }
 
 // NewStreamGroups describes an aggregate. The descriptions are saved in checkpoints.
