@@ -57,6 +57,25 @@ func withoutOutranked(r relation, n *logical.Window, cond expr.Expr) relation {
 	}))
 }
 
+// withoutOutrankedGroups applies withoutOutranked to the groups of closed windows, before any sort.
+// A large epoch can close millions of groups. Any other relation is returned unchanged.
+func withoutOutrankedGroups(r relation, n *logical.Window, cond expr.Expr) relation {
+	groups := r
+	sort, isSorted := r.node.(*logical.Sort)
+	if isSorted {
+		groups.node, groups.order = sort.Input, sort.Keys
+	}
+	fold, ok := groups.node.(*logical.Stateful)
+	if !ok || fold.Rule != logical.Fold || fold.Closing == nil || !r.stream || r.weight != nil || n.Asof {
+		return r
+	}
+	best := withoutOutranked(groups, n, cond).node
+	if isSorted {
+		best = withInput(sort, best)
+	}
+	return r.with(best)
+}
+
 // bestRowsCondition returns a part of cond that keeps the rows with the lowest ranks or with the
 // extreme value of a column, or nil. The results of n for those rows do not depend on the others.
 func bestRowsCondition(n *logical.Window, cond expr.Expr) expr.Expr {

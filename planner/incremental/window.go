@@ -15,7 +15,7 @@ func (c *converter) convertWindow(n *logical.Window, d demand, cond expr.Expr) r
 	below := demand{order: d.order || dependsOnTies(n), updating: d.updating || !n.Asof, appends: d.appends && n.Asof}
 	r := c.countUsed(c.convert(n.Input, below))
 	if r = c.repeatable(r, n, below); !r.stream || n.Asof && r.asof || r.isClosedBy(n.Partition) {
-		return c.perEpoch(r, n)
+		return c.perEpoch(withoutOutrankedGroups(r, n, cond), n)
 	}
 	if out, ok := c.windowByTime(r, n, d, cond); ok {
 		return out

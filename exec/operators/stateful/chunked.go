@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"github.com/rainsql/rainsql/exec/op"
+	"github.com/rainsql/rainsql/exec/operators/window"
+	"github.com/rainsql/rainsql/expr/vec"
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
@@ -13,6 +15,7 @@ type Chunked struct {
 	spec  *dag.Chunked
 	body  *body
 	rows  int
+	limit int // number of rows after which a run of the body ends
 }
 
 // chunkedRows is the number of rows after which a Chunked operator ends the run of its body.
@@ -20,7 +23,13 @@ const chunkedRows = 1 << 15
 
 // NewChunked returns the operator for spec. newOperator creates the operators of its body.
 func NewChunked(spec *dag.Chunked, newOperator func(dag.Spec) op.Operator) *Chunked {
-	return &Chunked{owner: Operator{task: Task{NewOperator: newOperator}}, spec: spec}
+	c := &Chunked{owner: Operator{task: Task{NewOperator: newOperator}}, spec: spec, limit: chunkedRows}
+	for _, o := range spec.Body {
+		if w, ok := o.Spec.(*dag.Window); ok && window.IsHashable(w) {
+			c.limit = vec.MaxBatchRows / 2 // such a window need not copy a chunk that is a single batch
+		}
+	}
+	return c
 }
 
 // Open implements op.Operator.
@@ -36,7 +45,7 @@ func (c *Chunked) Push(ctx context.Context, _ int, b *op.Batch, out op.Output) (
 	if _, err := c.body.Push(ctx, b); err != nil {
 		return op.Enough, err
 	}
-	if c.rows += b.Len(); c.rows < chunkedRows {
+	if c.rows += b.Len(); c.rows < c.limit {
 		return op.More, nil
 	}
 	c.rows = 0

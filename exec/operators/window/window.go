@@ -39,10 +39,13 @@ type Window struct {
 	spilled *spilledWindow // nil while all rows are in memory
 	level   int            // recursion depth of spilling
 	account *op.Account
+
+	byHash bool      // see IsHashable
+	only   *op.Batch // if byHash is set, the first batch, which is not copied unless another follows
 }
 
 // New returns the operator that spec describes.
-func New(spec *dag.Window) *Window { return &Window{spec: spec} }
+func New(spec *dag.Window) *Window { return &Window{spec: spec, byHash: IsHashable(spec)} }
 
 // Open implements op.Operator.
 func (w *Window) Open(_ context.Context, env *op.Env) error {
@@ -54,6 +57,17 @@ func (w *Window) Open(_ context.Context, env *op.Env) error {
 func (w *Window) Push(_ context.Context, _ int, b *op.Batch, _ op.Output) (op.Flow, error) {
 	if b.Len() == 0 {
 		return op.More, nil
+	}
+	if w.byHash && w.only == nil && w.buffer.Len() == 0 && w.spilled == nil && b.Sel == nil {
+		w.only = b.Retain()
+		return op.More, nil
+	}
+	if first := w.only; first != nil {
+		w.only = nil
+		defer first.Release()
+		if err := w.buffer.Add(first); err != nil {
+			return op.Enough, err
+		}
 	}
 	if w.spilled != nil {
 		dense, err := b.Compact(w.env.Alloc)
@@ -74,6 +88,9 @@ func (w *Window) Finish(ctx context.Context, _ int, out op.Output) error {
 	if w.spilled != nil {
 		return w.finishSpilled(ctx, out)
 	}
+	if w.only != nil {
+		return w.finishByHash(ctx, w.only.Cols, w.only.Rows, out)
+	}
 	if err := w.account.Set(w.memoryNeeded()); err != nil && w.buffer.Bytes() > rowstore.MinBytesBeforeSpill(w.env) {
 		return err
 	}
@@ -82,6 +99,9 @@ func (w *Window) Finish(ctx context.Context, _ int, out op.Output) error {
 		return err
 	}
 	_ = w.account.Set(w.buffer.Bytes() + int64(w.buffer.Len())*resultBytesPerRow) // shrinking cannot fail
+	if w.byHash {
+		return w.finishByHash(ctx, cols, w.buffer.Len(), out)
+	}
 	rows, err := newWindowRows(ctx, w, cols)
 	if err != nil {
 		return err
@@ -94,19 +114,30 @@ func (w *Window) Finish(ctx context.Context, _ int, out op.Output) error {
 			return err
 		}
 		results = append(results, col)
-		if err := w.account.Add(vec.Bytes(col)); err != nil && w.buffer.Bytes() > rowstore.MinBytesBeforeSpill(w.env) {
+		if err := w.accountForResult(col); err != nil {
 			return err
 		}
 	}
-	return w.emitResults(ctx, rows, results, out)
-}
-
-// emitResults pushes the rows together with their results, which are in window order.
-func (w *Window) emitResults(ctx context.Context, rows *windowRows, results []arrow.Array, out op.Output) error {
-	rank := make([]int32, rows.n) // index of each row's results
+	rank := make([]int32, rows.n)
 	for at, row := range rows.order {
 		rank[row] = int32(at)
 	}
+	return w.emitResults(ctx, rows, results, rank, out)
+}
+
+// accountForResult charges a result column to the account. A small input may exceed the limit.
+func (w *Window) accountForResult(col arrow.Array) error {
+	if err := w.account.Add(vec.Bytes(col)); err != nil && w.buffer.Bytes() > rowstore.MinBytesBeforeSpill(w.env) {
+		return err
+	}
+	return nil
+}
+
+// emitResults pushes the rows together with their results. rank holds the index of each row's
+// results.
+func (w *Window) emitResults(
+	ctx context.Context, rows *windowRows, results []arrow.Array, rank []int32, out op.Output,
+) error {
 	var order []int32
 	if w.spec.Position != nil {
 		var err error
@@ -165,6 +196,10 @@ func (w *Window) emitBatchWithResults(
 
 // Close implements op.Operator.
 func (w *Window) Close() error {
+	if w.only != nil {
+		w.only.Release()
+		w.only = nil
+	}
 	w.buffer.Release()
 	w.account.Close()
 	err := w.spilled.close()
