@@ -24,6 +24,9 @@ func (b *builder) buildInFileOrder(n logical.Node) *stageOutput {
 	case *logical.Join:
 		return b.buildJoin(n)
 	case *logical.Filter:
+		if early := filterEarly(n); early != nil {
+			return b.buildWithPosition(early)
+		}
 		s := b.buildWithPosition(n.Input)
 		return s.addOperator(&Filter{Cond: b.bindColumns(s, n.Cond)})
 	case *logical.Extend:

@@ -65,6 +65,9 @@ func (b *builder) buildOperator(n logical.Node) *stageOutput {
 	case *logical.Empty:
 		return b.buildLeaf(&Values{Types: typesOf(n.Out)}, n.Out)
 	case *logical.Filter:
+		if early := filterEarly(n); early != nil {
+			return b.buildNode(early)
+		}
 		s := b.buildNode(n.Input)
 		return s.addOperator(&Filter{Cond: b.bindColumns(s, n.Cond)})
 	case *logical.Assert:
