@@ -117,6 +117,10 @@ type PlanningNotes struct {
 	// Version 0 means that the file must not exist.
 	ReplacedVersion *uint64 `json:"over,omitempty"`
 
+	// KeepsRejects indicates that the source has REJECTS INTO, so nothing may be skipped without a
+	// call to Scan.Reject.
+	KeepsRejects bool `json:"keeps_rejects,omitempty"`
+
 	// BOM makes a CSV sink start with a byte order mark.
 	BOM bool `json:"bom,omitempty"`
 
@@ -200,6 +204,14 @@ func (o Options) ErrorPolicy() (OnError, error) {
 		return SkipRows, nil
 	}
 	return Fail, fmt.Errorf("invalid option on_error = '%s': use 'fail', 'null' or 'skip'", o.OnError)
+}
+
+// FileErrorPolicy is like ErrorPolicy, but applies to the unreadable files of a glob.
+func (o Options) FileErrorPolicy() (OnError, error) {
+	if o.KeepsRejects {
+		return Fail, nil
+	}
+	return o.ErrorPolicy()
 }
 
 // WriteMode specifies how a sink handles an existing file.

@@ -8,6 +8,9 @@ type TableSplit struct {
 	// Opaque to the engine; it appears in plans, so it must not contain secrets.
 	Data []byte `json:"data,omitempty"`
 	Last bool   `json:"last,omitempty"` // the partition has ended
+	// ReplacesTable is set in the splits of a changelog if they contain the whole table rather than
+	// its changes. It is set in all splits of an epoch or in none.
+	ReplacesTable bool `json:"replaces_table,omitempty"`
 }
 
 // IsEmpty reports whether the split has no rows and only marks the end of its partition.
@@ -22,11 +25,14 @@ func SizeOf(splits []TableSplit) (bytes int64) {
 	return bytes
 }
 
-// A Delivery identifies a set of rows that a stream delivers from its outbox. After a crash, the
-// same rows are delivered again with the same identity. For exactly-once results, a sink commits
-// the Delivery together with the rows, and discards any delivery whose Sequence is not greater than
-// the last Sequence that was committed for the same Stream.
+// A Delivery identifies the rows that a stream delivers from its outbox: those of the epochs after
+// Previous, up to and including Sequence. A sink commits Sequence atomically with the rows. It must
+// fail without writing if the last Sequence committed for the same Stream is not Previous.
+//
+// If a delivery fails, the next one with the same Previous starts with the same rows in the same
+// order. It may have more rows.
 type Delivery struct {
 	Stream   string
+	Previous int64 // 0 for the first delivery
 	Sequence int64
 }

@@ -1,10 +1,12 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -104,8 +106,10 @@ func (s *Session) runContinuousQuery(ctx context.Context, q *analyze.Query, host
 		Text: s.text, Params: s.params, Remote: cfg.Remote, Interval: s.epochInterval(), Alloc: cfg.Alloc,
 		Now: cfg.Now, PreviewBytes: cfg.previewBytes, MemoryLimit: s.memoryLimit(), TimeZone: s.timeZone(),
 	}
+	env.OutboxLimit, _ = setting.ParseSize(s.settings["outbox_limit"]) // 0 if it is not set
+	env.MaxRejectedPercent, _ = strconv.ParseFloat(cmp.Or(s.settings["max_rejected_percent"], "5"), 64)
 	if j := s.job; j != nil {
-		env.Text, env.Job = j.Text, &stream.Job{Folder: j.Folder, Drain: j.Drain, Report: j.report}
+		env.Text, env.Job = j.Text, &stream.Job{Name: j.Name, Folder: j.Folder, Drain: j.Drain, Report: j.report}
 		env.AllowStateLoss = j.Settings[stateLossSetting] != ""
 		if j.Watch != nil {
 			env.Job.Watch = j.Watch()
@@ -218,10 +222,11 @@ func (s *Session) canWaitForSources(script *ast.Script, h Handler) bool {
 			return false
 		}
 	}
-	return queries == 1 && s.job == nil && !isExplaining(h)
+	return queries == 1 && !isExplaining(h)
 }
 
-// errNoRowsInTime ends a stream that spent its entire time_limit waiting for rows.
+// errNoRowsInTime ends a stream that was still waiting for rows when it reached its time_limit or
+// was drained.
 var errNoRowsInTime = errors.New("the stream had no rows within the time limit")
 
 // waitForFirstRows calls the given wait callback outside the planning phase, under a separate time
@@ -232,9 +237,19 @@ func (s *Session) waitForFirstRows(
 	defer cat.budget.suspend()()
 	ctx, _, cancel := s.withTimeLimit(ctx)
 	defer cancel()
-	err := wait(ctx, h.Notice)
+	notice := h.Notice
+	if s.job != nil {
+		var stop func()
+		ctx, stop = s.job.untilDrained(ctx)
+		defer stop()
+		notice = func(text string) { s.job.Report(JobStatus{WaitReason: text}) }
+	}
+	err := wait(ctx, notice)
 	if errors.As(err, new(*timeLimitError)) {
 		return errNoRowsInTime
+	}
+	if err == nil && s.job != nil {
+		s.job.Report(JobStatus{})
 	}
 	return err
 }

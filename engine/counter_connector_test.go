@@ -21,6 +21,8 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // This file implements a complete connector that is not file-based, using only exported APIs. The
@@ -30,10 +32,10 @@ import (
 
 func init() {
 	registry.Register(&connector.Driver{
-		Schemes:      []string{"counter"},
-		Capabilities: connector.Capabilities{Shared: true},
-		Options:      []string{"scale", "roll"},
-		New:          func(external.Access) connector.Connector { return counterConnector{} },
+		Schemes:       []string{"counter"},
+		Capabilities:  connector.Capabilities{Shared: true},
+		SourceOptions: []string{"scale"},
+		New:           func(external.Access) connector.Connector { return counterConnector{} },
 	})
 }
 
@@ -87,7 +89,9 @@ func (counterConnector) Open(_ context.Context, _ string, o connect.Options) (co
 	if err != nil {
 		return nil, err
 	}
-	read := func(_ context.Context, split connect.TableSplit, scan connect.Scan) iter.Seq2[*connect.Batch, error] {
+	read := func(
+		_ context.Context, split connect.TableSplit, scan connect.Scan, _ *connect.Stats,
+	) iter.Seq2[*connect.Batch, error] {
 		return func(yield func(*connect.Batch, error) bool) {
 			var s counterSplit
 			if err := json.Unmarshal(split.Data, &s); err != nil {
@@ -102,9 +106,7 @@ func (counterConnector) Open(_ context.Context, _ string, o connect.Options) (co
 				numbers.Append(n * scale)
 				times.Append(arrow.Timestamp(n * 1e6))
 				if rows := numbers.Len(); rows == scan.BatchRows || n+2 >= s.To {
-					if !yield(&connect.Batch{
-						Rows: rows, Columns: []arrow.Array{numbers.NewArray(), times.NewArray()},
-					}, nil) {
+					if !yield(selectColumns(scan, rows, numbers.NewArray(), times.NewArray()), nil) {
 						return
 					}
 				}
@@ -112,6 +114,18 @@ func (counterConnector) Open(_ context.Context, _ string, o connect.Options) (co
 		}
 	}
 	return connector.NewSource(counterSchema, o.Splits, read), nil
+}
+
+func selectColumns(scan connect.Scan, rows int, all ...arrow.Array) *connect.Batch {
+	defer vec.ReleaseAll(all)
+	b := &connect.Batch{Rows: rows, Columns: make([]arrow.Array, len(scan.Columns))}
+	for i, c := range scan.Columns {
+		if c.Pseudo == "" {
+			b.Columns[i] = all[c.Index]
+			b.Columns[i].Retain()
+		}
+	}
+	return b
 }
 
 func (counterConnector) Follow(_ context.Context, r connector.FollowRequest) (connector.Follower, error) {
@@ -164,6 +178,16 @@ func (counterConnector) NewSink(
 	return &counterSink{counter: c, delivery: o.Delivery}, err
 }
 
+func (counterConnector) LastDelivery(_ context.Context, url string, _ connect.Options, stream string) (int64, error) {
+	c, err := findCounter(url)
+	if err != nil {
+		return 0, err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.delivered[stream], nil
+}
+
 type counterSink struct {
 	*counter
 	delivery *connect.Delivery
@@ -181,8 +205,8 @@ func (s *counterSink) Commit() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if d := s.delivery; d != nil {
-		if d.Sequence <= s.delivered[d.Stream] {
-			return nil
+		if d.Previous != s.delivered[d.Stream] {
+			return errkind.Conflict.New("another writer has delivered rows")
 		}
 		s.delivered[d.Stream] = d.Sequence
 	}

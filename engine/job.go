@@ -13,7 +13,9 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/connect/registry"
+	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/engine/stream"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/errkind"
@@ -79,6 +81,7 @@ func (cat *catalog) checkNoTableFollowed(ctx context.Context, paths []string) er
 
 // A Job is a continuous query that is run by a server.
 type Job struct {
+	Name             string // may be empty
 	Text             string // a script whose last statement uses FOLLOW
 	Params, Settings map[string]string
 	Folder           string          // store directory for the job's checkpoint and state
@@ -113,7 +116,11 @@ type JobStatus struct {
 	Took      time.Duration // duration of the last epoch
 	Watermark time.Time     // zero if there is no watermark
 
-	operators *[]OperatorState // a pointer, so that JobStatus stays comparable
+	WaitReason string // why the job is not reading its sources, or ""
+
+	// These fields are pointers, so that JobStatus stays comparable.
+	operators *[]OperatorState
+	warnings  *[]connector.Warning
 
 	// Deprecated: Use StreamCounts, which has the same value.
 	Streamed StreamCounts
@@ -130,13 +137,35 @@ func (s JobStatus) Operators() []OperatorState {
 	return *s.operators
 }
 
-type recentRows stream.RecentRows
+// Warnings returns the problems that need attention but do not stop the job.
+func (s JobStatus) Warnings() []connector.Warning {
+	if s.warnings == nil {
+		return nil
+	}
+	return *s.warnings
+}
+
+type recentRows struct{ Read, Late int64 }
+
+// untilDrained returns a context that ends with errNoRowsInTime when the job is drained.
+func (j *Job) untilDrained(ctx context.Context) (_ context.Context, stop func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	go func() {
+		select {
+		case <-j.Drain:
+			cancel(errNoRowsInTime)
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, func() { cancel(nil) }
+}
 
 func (j *Job) report(s stream.Status) {
 	counts := StreamCounts(s.Counts)
 	j.Report(JobStatus{
 		StreamCounts: counts, Streamed: counts, Filtered: s.Read - s.Used - s.Late - s.Untimed - s.Skipped,
-		Recent: recentRows(s.Recent), operators: &s.Operators,
+		Recent:    recentRows{s.Recent.Read, s.Recent.Late},
+		operators: &s.Operators, warnings: &s.Warnings, WaitReason: s.WaitReason,
 		Lag: s.Lag, LagTime: s.LagTime, Files: s.Files, State: s.State, Took: s.Took, Watermark: s.Watermark,
 	})
 }
@@ -170,6 +199,18 @@ func (e *Engine) RunJob(ctx context.Context, job Job) error {
 	s.job = &job
 	s.ForbidPrograms(job.NoPrograms)
 	return s.Run(ctx, "job", job.Text, &jobHandler{log: e.cfg.Log})
+}
+
+// ReleaseJobResources removes what dropped jobs have created in other systems, such as replication
+// slots. The jobExists function reports whether the job with the given Folder still exists.
+func (e *Engine) ReleaseJobResources(ctx context.Context, jobExists func(folder string) (bool, error)) error {
+	return stream.ReleaseResources(ctx, places.NewSessionOpener(e.store, false), jobExists)
+}
+
+// CheckJobResources returns the problems with what a job that is not running has created in other
+// systems.
+func (e *Engine) CheckJobResources(ctx context.Context, folder string) []connector.Warning {
+	return stream.CheckResources(ctx, places.NewSessionOpener(e.store, false), folder)
 }
 
 // checkWorkingDir returns an error if a job uses a relative local path that no longer refers to the

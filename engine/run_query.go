@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"go.uber.org/zap"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/exec/task"
@@ -121,11 +123,14 @@ type queryOutcome struct {
 	report          *task.Report
 	written         []task.WrittenFile
 	skipped, nulled int64
+	keepsRejects    bool // a source has REJECTS INTO
 }
 
 // notify reports the files written and the rows that were skipped or modified.
 func (o *queryOutcome) notify(h Handler) {
-	if o.skipped > 0 {
+	if o.skipped > 0 && o.keepsRejects {
+		h.Notice(human.Count(o.skipped, "row") + " rejected")
+	} else if o.skipped > 0 {
 		h.Notice(fmt.Sprintf("%s skipped (on_error = 'skip')", human.Count(o.skipped, "row")))
 	}
 	if o.nulled > 0 {
@@ -143,6 +148,13 @@ func (s *Session) runGraph(
 	ctx, limit, cancel := s.withTimeLimit(ctx)
 	defer cancel()
 	begin := time.Now()
+	scans := boundedScans(g)
+	o.keepsRejects = slices.ContainsFunc(scans, func(s connector.BoundedScan) bool { return s.Options.KeepsRejects })
+	release, err := cat.opener.TakeSnapshots(ctx, scans)
+	defer release()
+	if err != nil {
+		return o, err
+	}
 	var here *localTarget
 	if s.engine.cfg.Remote {
 		if g, here, err = cat.prepareForCluster(ctx, g); err != nil {
@@ -213,6 +225,16 @@ func (s *Session) runGraph(
 		RowsOut: rows, PeakMemory: mem.Peak(), Spilled: mem.Spilled(), GroupsPruned: stats.Pruned.Load(),
 	}
 	return o, err
+}
+
+// boundedScans returns the scans of a graph, with pointers to their options.
+func boundedScans(g *dag.Graph) (list []connector.BoundedScan) {
+	for _, stage := range g.Stages {
+		if s, ok := stage.Ops[0].Spec.(*dag.Scan); ok {
+			list = append(list, connector.BoundedScan{Path: s.Path, Options: &s.Options})
+		}
+	}
+	return list
 }
 
 // logFailure logs the stack trace of an internal error, which is not shown to the user.

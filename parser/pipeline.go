@@ -81,8 +81,11 @@ func parseSource(c *cursor) (*ast.Source, error) {
 				sourceHint(t)).expecting(expectedConstruct).needingQuotes(true),
 		})
 	}
+	start := c.lex.MakeCheckpoint()
 	s, err := sourceRule(c.lex)
-	normalizeSource(s)
+	if normalizeSource(s); err == nil {
+		unreadRejects(c, s, start)
+	}
 	return s, err
 }
 

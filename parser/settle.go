@@ -59,6 +59,9 @@ func normalizeBody(b ast.Body) {
 }
 
 func normalizeSource(s *ast.Source) {
+	if s != nil && s.Rejects == nil {
+		s.Rejects, s.Trailing = s.Trailing, nil
+	}
 	if s != nil && s.Schema != nil && s.Name != nil {
 		s.Name.Text = s.Schema.Text + "." + s.Name.Text
 		s.Name.Pos = s.Schema.Pos

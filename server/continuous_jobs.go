@@ -7,8 +7,10 @@ import (
 	"time"
 
 	continuous "github.com/rainsql/rainsql/cluster/continuousjobs"
+	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/planner/jobfiles"
+	"github.com/rainsql/rainsql/sdfs"
 )
 
 // runContinuousJob runs the epoch loop of a continuous job.
@@ -20,7 +22,8 @@ func (cfg Config) runContinuousJob(ctx context.Context, job continuous.Job, repo
 	base.NoPrograms = !cfg.AllowPrograms
 	e := newClusterEngine(base, job.Store, job.RunQuery, job.CountSlots())
 	err := e.RunJob(ctx, engine.Job{
-		Text: job.Text, Params: job.Params, Settings: job.Settings, Folder: job.Folder, Drain: job.Drain,
+		Name: job.Name, Text: job.Text, Params: job.Params, Settings: job.Settings, Folder: job.Folder,
+		Drain: job.Drain,
 		Watch: job.NewFileWatcher, Parallelism: func() int { return parallelismOf(job.CountSlots()) },
 		Report: func(s engine.JobStatus) {
 			var operators []continuous.OperatorState
@@ -32,11 +35,37 @@ func (cfg Config) runContinuousJob(ctx context.Context, job continuous.Job, repo
 				StateBytes: s.State, Files: s.Files,
 				Read: s.Read, Used: s.Used, Filtered: s.Filtered, Late: s.Late, Untimed: s.Untimed, Skipped: s.Skipped,
 				FutureRows: s.Ahead, LatestFuture: time.UnixMicro(s.Furthest), RecentRead: s.Recent.Read,
-				RecentLate: s.Recent.Late, Operators: operators,
+				RecentLate: s.Recent.Late, Operators: operators, Warnings: convertWarnings(s.Warnings()),
+				WaitReason: s.WaitReason,
 			})
 		},
 	})
 	return errors.Join(err, e.Close())
+}
+
+func convertWarnings(warnings []connector.Warning) (list []continuous.Warning) {
+	for _, w := range warnings {
+		list = append(list, continuous.Warning(w))
+	}
+	return list
+}
+
+// jobConnectors implements continuous.Connectors with the server's credentials.
+type jobConnectors struct{ cfg Config }
+
+func (c jobConnectors) CheckURL(url string) error { return c.cfg.External.CheckAllowed(url) }
+
+func (c jobConnectors) ReleaseResources(
+	ctx context.Context, store *sdfs.Store, jobExists func(folder string) (bool, error),
+) error {
+	e := newClusterEngine(c.cfg.engineConfig(), store, nil, 1)
+	return errors.Join(e.ReleaseJobResources(ctx, jobExists), e.Close())
+}
+
+func (c jobConnectors) CheckResources(ctx context.Context, store *sdfs.Store, folder string) []continuous.Warning {
+	e := newClusterEngine(c.cfg.engineConfig(), store, nil, 1)
+	defer e.Close() //nolint:errcheck // the engine does not own the store
+	return convertWarnings(e.CheckJobResources(ctx, folder))
 }
 
 // filesOfJob returns the files that a continuous job's query refers to.

@@ -45,6 +45,9 @@ func (cfg Config) NodeConfig() node.Config {
 			Reach(cfg.External)
 	}
 	n.Streams, n.StreamFiles = cfg.runContinuousJob, filesOfJob
+	if cfg.External != nil {
+		n.StreamConnectors = jobConnectors{cfg}
+	}
 	return n
 }
 
@@ -56,6 +59,7 @@ func (cfg Config) engineConfig() engine.Config {
 // Server is a running member of a cluster.
 type Server struct {
 	*node.Node
+	external  *places.ExternalClients // may be nil
 	access    *clusterAccess
 	protocols *protocols
 }
@@ -63,7 +67,7 @@ type Server struct {
 // Start starts a server. It returns before the node has joined its cluster. The caller must call
 // Stop.
 func Start(cfg Config) (*Server, error) {
-	s, nodeCfg := &Server{}, cfg.NodeConfig()
+	s, nodeCfg := &Server{external: cfg.External}, cfg.NodeConfig()
 	nodeCfg.ServeClients = func(n *node.Node, l net.Listener, conf *tls.Config,
 		tlsOptional bool) (http.Handler, net.Listener) {
 		var encryption *session.TLS
@@ -96,6 +100,9 @@ func (s *Server) HTTPRoutes() []string {
 // done.
 func (s *Server) Stop(ctx context.Context) error {
 	err := s.Node.Stop(ctx)
+	if s.external != nil {
+		s.external.CloseIdleConnections()
+	}
 	return errors.Join(err, s.closeProtocols())
 }
 

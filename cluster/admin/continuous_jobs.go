@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -101,9 +102,22 @@ func addContinuousRows(resp *api.ListStreamsResponse, t *listing.Table) {
 		t.Add(
 			j.GetId(), j.GetName(), continuousStatus(j, resp.GetNowMicros()), j.GetUser(),
 			time.UnixMicro(j.GetCreatedMicros()), seconds(age), nil, nil, nullIfEmpty(j.GetDriver()), rows,
-			epoch, lag, nullIfEmpty(j.GetReason()), nullIfEmpty(j.GetText()),
+			epoch, lag, nullIfEmpty(currentProblem(j)), nullIfEmpty(j.GetText()),
 		)
 	}
+}
+
+// currentProblem returns the warnings of a job and the reason why it is failing or waiting. If it
+// has no such problem, the result is its last error.
+func currentProblem(j *api.StreamInfo) string {
+	var texts []string
+	if j.GetRetryMicros() != 0 {
+		texts = append(texts, j.GetReason())
+	}
+	for _, w := range j.GetWarnings() {
+		texts = append(texts, w.GetText())
+	}
+	return cmp.Or(strings.Join(texts, "; "), j.GetProgress().GetWait(), j.GetReason())
 }
 
 // continuousStatus returns the status of a continuous job, followed by the time until its next
@@ -168,6 +182,9 @@ func (a *Admin) showContinuous(j *api.StreamInfo, resp *api.ListStreamsResponse)
 			line("ahead", "%s with future timestamps, up to %s; such rows do not close windows",
 				human.Count(p.GetAhead(), "row"), formatMicros(p.GetFurthestMicros()))
 		}
+	}
+	for _, w := range j.GetWarnings() {
+		line("warning", "%s; %s", w.GetText(), w.GetHint())
 	}
 	if j.GetReason() != "" {
 		where := ""

@@ -163,7 +163,7 @@ func storeProblems(nodes []*api.ServerUsage) (found []problem) {
 }
 
 // jobProblems returns a problem for each continuous job that is failing, conflicts with another
-// job, or drops most of its rows because they are late.
+// job, has a warning, or drops most of its rows because they are late.
 func jobProblems(jobs []*api.StreamInfo) (found []problem) {
 	for _, j := range jobs {
 		if strings.HasPrefix(j.GetStatus(), "failing") {
@@ -175,6 +175,9 @@ func jobProblems(jobs []*api.StreamInfo) (found []problem) {
 		for _, clash := range j.GetClashes() {
 			what, help, _ := strings.Cut(clash, ": ")
 			found = append(found, problem{j.GetName(), what, help})
+		}
+		for _, w := range j.GetWarnings() {
+			found = append(found, problem{j.GetName(), w.GetText(), w.GetHint()})
 		}
 		if p := j.GetProgress(); 2*p.GetRecentLate() > p.GetRecentRead() {
 			found = append(found, problem{

@@ -493,9 +493,10 @@ type StreamInfo struct {
 	// of all jobs.
 	Clashes []string `protobuf:"bytes,19,rep,name=clashes,proto3" json:"clashes,omitempty"`
 	// Files that the job rewrites in each epoch; only in a list of all jobs.
-	Tables        []string `protobuf:"bytes,20,rep,name=tables,proto3" json:"tables,omitempty"`
-	Drains        bool     `protobuf:"varint,17,opt,name=drains,proto3" json:"drains,omitempty"`                                 // the job is being drained, even if its status is waiting or failing
-	WithoutAdmin  bool     `protobuf:"varint,21,opt,name=without_admin,json=withoutAdmin,proto3" json:"without_admin,omitempty"` // the job has only the write role; omitted in lists
+	Tables        []string         `protobuf:"bytes,20,rep,name=tables,proto3" json:"tables,omitempty"`
+	Drains        bool             `protobuf:"varint,17,opt,name=drains,proto3" json:"drains,omitempty"`                                 // the job is being drained, even if its status is waiting or failing
+	WithoutAdmin  bool             `protobuf:"varint,21,opt,name=without_admin,json=withoutAdmin,proto3" json:"without_admin,omitempty"` // the job has only the write role; omitted in lists
+	Warnings      []*StreamWarning `protobuf:"bytes,22,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -675,6 +676,13 @@ func (x *StreamInfo) GetWithoutAdmin() bool {
 		return x.WithoutAdmin
 	}
 	return false
+}
+
+func (x *StreamInfo) GetWarnings() []*StreamWarning {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 // StreamProgress is the progress that a job's driver last reported.
@@ -874,6 +882,59 @@ func (x *StreamProgress) GetOperators() []*OperatorState {
 	return nil
 }
 
+// StreamWarning describes a problem that needs attention but does not stop a continuous job.
+type StreamWarning struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Text          string                 `protobuf:"bytes,1,opt,name=text,proto3" json:"text,omitempty"`
+	Hint          string                 `protobuf:"bytes,2,opt,name=hint,proto3" json:"hint,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StreamWarning) Reset() {
+	*x = StreamWarning{}
+	mi := &file_streams_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StreamWarning) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StreamWarning) ProtoMessage() {}
+
+func (x *StreamWarning) ProtoReflect() protoreflect.Message {
+	mi := &file_streams_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StreamWarning.ProtoReflect.Descriptor instead.
+func (*StreamWarning) Descriptor() ([]byte, []int) {
+	return file_streams_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *StreamWarning) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *StreamWarning) GetHint() string {
+	if x != nil {
+		return x.Hint
+	}
+	return ""
+}
+
 // OperatorState is the stored size of one state of a continuous job.
 type OperatorState struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -885,7 +946,7 @@ type OperatorState struct {
 
 func (x *OperatorState) Reset() {
 	*x = OperatorState{}
-	mi := &file_streams_proto_msgTypes[8]
+	mi := &file_streams_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -897,7 +958,7 @@ func (x *OperatorState) String() string {
 func (*OperatorState) ProtoMessage() {}
 
 func (x *OperatorState) ProtoReflect() protoreflect.Message {
-	mi := &file_streams_proto_msgTypes[8]
+	mi := &file_streams_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -910,7 +971,7 @@ func (x *OperatorState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OperatorState.ProtoReflect.Descriptor instead.
 func (*OperatorState) Descriptor() ([]byte, []int) {
-	return file_streams_proto_rawDescGZIP(), []int{8}
+	return file_streams_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *OperatorState) GetWhat() string {
@@ -966,7 +1027,7 @@ const file_streams_proto_rawDesc = "" +
 	"\n" +
 	"now_micros\x18\x02 \x01(\x03R\tnowMicros\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12\x16\n" +
-	"\x06silent\x18\x04 \x03(\tR\x06silent\"\xbc\x06\n" +
+	"\x06silent\x18\x04 \x03(\tR\x06silent\"\xfb\x06\n" +
 	"\n" +
 	"StreamInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
@@ -990,7 +1051,8 @@ const file_streams_proto_rawDesc = "" +
 	"\aclashes\x18\x13 \x03(\tR\aclashes\x12\x16\n" +
 	"\x06tables\x18\x14 \x03(\tR\x06tables\x12\x16\n" +
 	"\x06drains\x18\x11 \x01(\bR\x06drains\x12#\n" +
-	"\rwithout_admin\x18\x15 \x01(\bR\fwithoutAdmin\x1a9\n" +
+	"\rwithout_admin\x18\x15 \x01(\bR\fwithoutAdmin\x12=\n" +
+	"\bwarnings\x18\x16 \x03(\v2!.rainsql.cluster.v1.StreamWarningR\bwarnings\x1a9\n" +
 	"\vParamsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a;\n" +
@@ -1024,7 +1086,10 @@ const file_streams_proto_rawDesc = "" +
 	"recentLate\x12&\n" +
 	"\x0frows_per_second\x18\x13 \x01(\x01R\rrowsPerSecond\x12?\n" +
 	"\toperators\x18\x14 \x03(\v2!.rainsql.cluster.v1.OperatorStateR\toperatorsB\x13\n" +
-	"\x11_watermark_micros\"9\n" +
+	"\x11_watermark_micros\"7\n" +
+	"\rStreamWarning\x12\x12\n" +
+	"\x04text\x18\x01 \x01(\tR\x04text\x12\x12\n" +
+	"\x04hint\x18\x02 \x01(\tR\x04hint\"9\n" +
 	"\rOperatorState\x12\x12\n" +
 	"\x04what\x18\x01 \x01(\tR\x04what\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes*:\n" +
@@ -1052,7 +1117,7 @@ func file_streams_proto_rawDescGZIP() []byte {
 }
 
 var file_streams_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_streams_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_streams_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_streams_proto_goTypes = []any{
 	(StreamAction)(0),             // 0: rainsql.cluster.v1.StreamAction
 	(*CreateStreamRequest)(nil),   // 1: rainsql.cluster.v1.CreateStreamRequest
@@ -1063,37 +1128,39 @@ var file_streams_proto_goTypes = []any{
 	(*ListStreamsResponse)(nil),   // 6: rainsql.cluster.v1.ListStreamsResponse
 	(*StreamInfo)(nil),            // 7: rainsql.cluster.v1.StreamInfo
 	(*StreamProgress)(nil),        // 8: rainsql.cluster.v1.StreamProgress
-	(*OperatorState)(nil),         // 9: rainsql.cluster.v1.OperatorState
-	nil,                           // 10: rainsql.cluster.v1.CreateStreamRequest.ParamsEntry
-	nil,                           // 11: rainsql.cluster.v1.CreateStreamRequest.SettingsEntry
-	nil,                           // 12: rainsql.cluster.v1.StreamInfo.ParamsEntry
-	nil,                           // 13: rainsql.cluster.v1.StreamInfo.SettingsEntry
-	(*Refusal)(nil),               // 14: rainsql.cluster.v1.Refusal
+	(*StreamWarning)(nil),         // 9: rainsql.cluster.v1.StreamWarning
+	(*OperatorState)(nil),         // 10: rainsql.cluster.v1.OperatorState
+	nil,                           // 11: rainsql.cluster.v1.CreateStreamRequest.ParamsEntry
+	nil,                           // 12: rainsql.cluster.v1.CreateStreamRequest.SettingsEntry
+	nil,                           // 13: rainsql.cluster.v1.StreamInfo.ParamsEntry
+	nil,                           // 14: rainsql.cluster.v1.StreamInfo.SettingsEntry
+	(*Refusal)(nil),               // 15: rainsql.cluster.v1.Refusal
 }
 var file_streams_proto_depIdxs = []int32{
-	10, // 0: rainsql.cluster.v1.CreateStreamRequest.params:type_name -> rainsql.cluster.v1.CreateStreamRequest.ParamsEntry
-	11, // 1: rainsql.cluster.v1.CreateStreamRequest.settings:type_name -> rainsql.cluster.v1.CreateStreamRequest.SettingsEntry
-	14, // 2: rainsql.cluster.v1.CreateStreamResponse.refusal:type_name -> rainsql.cluster.v1.Refusal
+	11, // 0: rainsql.cluster.v1.CreateStreamRequest.params:type_name -> rainsql.cluster.v1.CreateStreamRequest.ParamsEntry
+	12, // 1: rainsql.cluster.v1.CreateStreamRequest.settings:type_name -> rainsql.cluster.v1.CreateStreamRequest.SettingsEntry
+	15, // 2: rainsql.cluster.v1.CreateStreamResponse.refusal:type_name -> rainsql.cluster.v1.Refusal
 	7,  // 3: rainsql.cluster.v1.CreateStreamResponse.job:type_name -> rainsql.cluster.v1.StreamInfo
 	0,  // 4: rainsql.cluster.v1.ControlStreamRequest.action:type_name -> rainsql.cluster.v1.StreamAction
-	14, // 5: rainsql.cluster.v1.ControlStreamResponse.refusal:type_name -> rainsql.cluster.v1.Refusal
+	15, // 5: rainsql.cluster.v1.ControlStreamResponse.refusal:type_name -> rainsql.cluster.v1.Refusal
 	7,  // 6: rainsql.cluster.v1.ControlStreamResponse.job:type_name -> rainsql.cluster.v1.StreamInfo
 	7,  // 7: rainsql.cluster.v1.ListStreamsResponse.jobs:type_name -> rainsql.cluster.v1.StreamInfo
-	12, // 8: rainsql.cluster.v1.StreamInfo.params:type_name -> rainsql.cluster.v1.StreamInfo.ParamsEntry
-	13, // 9: rainsql.cluster.v1.StreamInfo.settings:type_name -> rainsql.cluster.v1.StreamInfo.SettingsEntry
+	13, // 8: rainsql.cluster.v1.StreamInfo.params:type_name -> rainsql.cluster.v1.StreamInfo.ParamsEntry
+	14, // 9: rainsql.cluster.v1.StreamInfo.settings:type_name -> rainsql.cluster.v1.StreamInfo.SettingsEntry
 	8,  // 10: rainsql.cluster.v1.StreamInfo.progress:type_name -> rainsql.cluster.v1.StreamProgress
-	9,  // 11: rainsql.cluster.v1.StreamProgress.operators:type_name -> rainsql.cluster.v1.OperatorState
-	1,  // 12: rainsql.cluster.v1.Streams.Create:input_type -> rainsql.cluster.v1.CreateStreamRequest
-	3,  // 13: rainsql.cluster.v1.Streams.Control:input_type -> rainsql.cluster.v1.ControlStreamRequest
-	5,  // 14: rainsql.cluster.v1.Streams.List:input_type -> rainsql.cluster.v1.ListStreamsRequest
-	2,  // 15: rainsql.cluster.v1.Streams.Create:output_type -> rainsql.cluster.v1.CreateStreamResponse
-	4,  // 16: rainsql.cluster.v1.Streams.Control:output_type -> rainsql.cluster.v1.ControlStreamResponse
-	6,  // 17: rainsql.cluster.v1.Streams.List:output_type -> rainsql.cluster.v1.ListStreamsResponse
-	15, // [15:18] is the sub-list for method output_type
-	12, // [12:15] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	9,  // 11: rainsql.cluster.v1.StreamInfo.warnings:type_name -> rainsql.cluster.v1.StreamWarning
+	10, // 12: rainsql.cluster.v1.StreamProgress.operators:type_name -> rainsql.cluster.v1.OperatorState
+	1,  // 13: rainsql.cluster.v1.Streams.Create:input_type -> rainsql.cluster.v1.CreateStreamRequest
+	3,  // 14: rainsql.cluster.v1.Streams.Control:input_type -> rainsql.cluster.v1.ControlStreamRequest
+	5,  // 15: rainsql.cluster.v1.Streams.List:input_type -> rainsql.cluster.v1.ListStreamsRequest
+	2,  // 16: rainsql.cluster.v1.Streams.Create:output_type -> rainsql.cluster.v1.CreateStreamResponse
+	4,  // 17: rainsql.cluster.v1.Streams.Control:output_type -> rainsql.cluster.v1.ControlStreamResponse
+	6,  // 18: rainsql.cluster.v1.Streams.List:output_type -> rainsql.cluster.v1.ListStreamsResponse
+	16, // [16:19] is the sub-list for method output_type
+	13, // [13:16] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_streams_proto_init() }
@@ -1109,7 +1176,7 @@ func file_streams_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_streams_proto_rawDesc), len(file_streams_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   13,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -49,6 +49,7 @@ type JobFiles struct {
 	Follows  []string // may include globs
 	Writes   []string // directories end with a slash
 	Replaces []string // the files in Writes that every epoch replaces
+	Connects []string // URLs of sources and targets that are not files
 
 	RunsProgram bool // the query uses TRANSFORM USING EXEC
 }
@@ -73,7 +74,11 @@ type Status struct {
 	Files                  int
 	WaitReason             string // why the loop is blocked, such as a full sink; "" if it is not
 	Operators              []OperatorState
+	Warnings               []Warning
 }
+
+// A Warning describes a problem that needs attention but does not stop a job.
+type Warning struct{ Text, Hint string }
 
 // OperatorState holds the stored size of one operator state in a job.
 type OperatorState struct {

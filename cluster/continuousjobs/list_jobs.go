@@ -44,6 +44,7 @@ func (s *Service) List(ctx context.Context, req *api.ListStreamsRequest) (*api.L
 		s.Supervisor.addOverlaps(now, resp.GetJobs())
 	}
 	s.addProgress(ctx, now, resp)
+	s.Supervisor.addResourceWarnings(ctx, resp.GetJobs())
 	return resp, nil
 }
 
@@ -73,7 +74,7 @@ func (s *Service) addProgress(ctx context.Context, now *state.State, resp *api.L
 	}
 	var mu sync.Mutex
 	var asking sync.WaitGroup
-	progress := map[uint64]*api.StreamProgress{}
+	progress := map[uint64]*api.StreamInfo{}
 	for id := range drivers {
 		asking.Go(func() {
 			list, err := s.fetchProgress(ctx, now, id)
@@ -83,7 +84,7 @@ func (s *Service) addProgress(ctx context.Context, now *state.State, resp *api.L
 				resp.Silent = append(resp.Silent, report.NodeName(now, id))
 			}
 			for _, m := range list {
-				progress[m.GetId()] = m.GetProgress()
+				progress[m.GetId()] = m
 			}
 		})
 	}
@@ -93,7 +94,7 @@ func (s *Service) addProgress(ctx context.Context, now *state.State, resp *api.L
 		if m.GetDriver() == "" {
 			continue
 		}
-		m.Progress = progress[m.GetId()]
+		m.Progress, m.Warnings = progress[m.GetId()].GetProgress(), progress[m.GetId()].GetWarnings()
 		if why := m.GetProgress().GetWait(); why != "" && m.GetStatus() == statusRunning {
 			m.Status, m.Wait = statusWaiting, why
 		}
@@ -212,7 +213,7 @@ func (s *Supervisor) localProgress() []*api.StreamInfo {
 			at := t.Last.Watermark.UnixMicro()
 			p.WatermarkMicros = &at
 		}
-		list = append(list, &api.StreamInfo{Id: t.Job.ID, Progress: p})
+		list = append(list, &api.StreamInfo{Id: t.Job.ID, Progress: p, Warnings: encodeWarnings(t.Last.Warnings)})
 	}
 	return list
 }

@@ -17,6 +17,8 @@ var loopGauges = []struct {
 	}},
 	{"lag_seconds", "How far a continuous job on this node lags behind its input, in seconds.",
 		func(s Status) float64 { return s.LagTime.Seconds() }},
+	{"warnings", "Number of problems that 'rainsql job show' lists for a continuous job on this node.",
+		func(s Status) float64 { return float64(len(s.Warnings)) }},
 	{"state_bytes", "Size of the state of a continuous job on this node.", func(s Status) float64 {
 		return float64(s.StateBytes)
 	}},

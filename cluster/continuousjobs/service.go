@@ -52,6 +52,9 @@ func (s *Service) Create(ctx context.Context, req *api.CreateStreamRequest) (*ap
 	if err := s.checkCreatorMayRun(spec); err != nil {
 		return nil, err
 	}
+	if err := s.checkURLs(spec); err != nil {
+		return nil, err
+	}
 	e, now, refused, err := s.admitJob(ctx, state.Entry{
 		Kind: state.StreamCreate, Key: state.ID(req.GetKey()), Spec: spec,
 	}, req.GetReplace())
@@ -89,6 +92,20 @@ func (s *Service) checkCreatorMayRun(spec state.ContinuousJobSpec) error {
 	}
 	if i := slices.IndexFunc(files.Writes, state.IsProtected); i >= 0 {
 		return queryjobs.ProtectedFileError(files.Writes[i])
+	}
+	return nil
+}
+
+// checkURLs rejects a job that connects to a broker or database that the operator does not allow.
+func (s *Service) checkURLs(spec state.ContinuousJobSpec) error {
+	cfg := s.Supervisor.cfg
+	if cfg.ParseFiles == nil || cfg.Connectors == nil {
+		return nil
+	}
+	for _, url := range cfg.ParseFiles(spec.Text, spec.Params).Connects {
+		if err := cfg.Connectors.CheckURL(url); err != nil {
+			return status.Error(codes.PermissionDenied, err.Error())
+		}
 	}
 	return nil
 }

@@ -35,6 +35,7 @@ type Config struct {
 	// ParseFiles returns the files that a job's query refers to. If it is nil, jobs are not checked
 	// for conflicts.
 	ParseFiles func(text string, params map[string]string) JobFiles
+	Connectors Connectors // may be nil
 }
 
 // A Supervisor runs the loops of the jobs that this server drives. It is safe for concurrent use.
@@ -43,6 +44,8 @@ type Supervisor struct {
 	ctx    context.Context // parent context of all loops
 	cancel context.CancelFunc
 	work   sync.WaitGroup
+
+	releaseDue chan struct{}
 
 	mu    sync.Mutex
 	loops map[uint64]*loop // keyed by job ID
@@ -55,9 +58,12 @@ func Start(cfg Config) *Supervisor {
 			return errors.New("this server does not run continuous jobs")
 		}
 	}
-	s := &Supervisor{cfg: cfg, loops: map[uint64]*loop{}}
+	s := &Supervisor{cfg: cfg, loops: map[uint64]*loop{}, releaseDue: make(chan struct{}, 1)}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.work.Go(s.watchLog)
+	if cfg.Connectors != nil {
+		s.work.Go(s.releaseResources)
+	}
 	return s
 }
 
@@ -137,6 +143,9 @@ func (s *Supervisor) watchLog() {
 		st, changed := s.cfg.Log.Watch()
 		if last == nil || !st.HasSameContinuousJobs(last) {
 			s.updateLoops(st)
+			if st.HadContinuousJobs() {
+				s.requestRelease()
+			}
 		}
 		last = st
 		select {
@@ -241,6 +250,7 @@ func (l *loop) run() {
 	if l.ctx.Err() != nil {
 		log.Info("continuous job stopped on this server", zap.Error(err))
 		l.removeLeftovers(log)
+		l.s.requestRelease() // the loop may have recorded a resource after its job was dropped
 		return
 	}
 	e := state.Entry{Kind: state.StreamEnd, Stream: l.job.ID, Attempt: l.job.Term}

@@ -8,7 +8,7 @@ import (
 // limitPlaces configures which URLs queries may access and loads their credentials. Credentials in
 // the server's own environment are ignored, because every user of the cluster could use them.
 func (f *serverFlags) limitPlaces() (err error) {
-	access := external.Access{Getenv: func(string) string { return "" }}
+	access := external.Access{Getenv: func(string) string { return "" }, IsShared: true}
 	if f.secrets != "" {
 		if access.Getenv, err = external.ReadSecrets(f.secrets); err != nil {
 			return err

@@ -151,6 +151,10 @@ func (s *ColumnSet) Append(t *ChunkText, spans *Spans) error {
 				clear(s.bad)
 				anyBad = true
 			}
+			if spans.Reject != nil && !s.bad[from] {
+				spans.Reject(int(spans.Starts[from]),
+					MisfitError(s.fields[i], s.details[i], t.value(col[from]), col[from].Kind() == Plain))
+			}
 			s.bad[from] = true
 			col[from] = Missing
 		}

@@ -3,7 +3,11 @@
 // represented as a Span of the chunk that they were read into.
 package column
 
-import "sync"
+import (
+	"sync"
+
+	"github.com/rainsql/rainsql/connect"
+)
 
 // Kind specifies how the text of a Span encodes its value.
 type Kind uint32
@@ -48,6 +52,9 @@ type Spans struct {
 	Cols    [][]Span // one span per row for each requested column
 	Skipped int64    // malformed rows skipped in all blocks so far
 	Nulled  int64    // malformed rows padded in all blocks so far
+
+	// Reject is called with the start offset of each skipped row and the reason. It may be nil.
+	Reject func(start int, reason connect.Error)
 
 	all *[]Span // backing array of Cols
 }

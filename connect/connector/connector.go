@@ -11,6 +11,7 @@ package connector
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/rainsql/rainsql/connect"
@@ -23,13 +24,17 @@ type Driver struct {
 	Schemes []string // URL schemes, in lowercase
 	Capabilities
 
-	// Options lists the options that the connector's sources and sinks accept. It does not apply if
-	// the Files capability is set. An option without a field in connect.Options is passed in
-	// Options.Custom.
-	Options []string
+	// SourceOptions and SinkOptions list the accepted options. They do not apply if the Files
+	// capability is set. An option without a field in connect.Options is passed in Options.Custom.
+	SourceOptions, SinkOptions []string
+	Formats                    []string // the values of the format option, for completion
+	// ExplainScan describes the work that a scan pushes down to the system, for EXPLAIN. It may be
+	// nil.
+	ExplainScan func(o connect.Options, schema types.Schema, scan connect.Scan) string
 
 	// New is called once per process, on first use. The connector must connect only to addresses
-	// that the access argument allows. The engine has already checked the URL itself.
+	// that the access argument allows. The engine has already checked the URL itself. A connector
+	// that keeps idle connections implements io.Closer, and must remain usable after Close.
 	New func(access external.Access) Connector
 	// FileSystem is set instead of New for a remote file system. The engine adds support for
 	// formats, globs and FOLLOW.
@@ -39,7 +44,7 @@ type Driver struct {
 // Capabilities are the properties of a connector's tables that planning depends on.
 type Capabilities struct {
 	Shared bool // paths are valid on every node, so workers and jobs can use them
-	Keyed  bool // sinks implement the key option; otherwise an upsert rewrites the table
+	Keyed  bool // sinks implement the key option (see DeletedColumn); otherwise an upsert rewrites the table
 
 	// Files indicates that tables are files. A plan then lists the versions of the files, and
 	// streams can write rolling files. The fields that follow Remote in this struct are implemented
@@ -64,11 +69,40 @@ type Connector interface {
 	Open(ctx context.Context, path string, o connect.Options) (connect.Source, error)
 }
 
+// DeletedColumn is the name of the BOOL column that marks a row as a deletion. A sink of a Keyed
+// connector receives it as its last column whenever the key option is set.
+const DeletedColumn = "_deleted"
+
+// A Snapshotter is a Connector whose bounded scans read from a snapshot that must be kept open.
+type Snapshotter interface {
+	// Snapshot is called just before a query runs, with all of the query's bounded scans. It sets
+	// the splits in each scan's options. They stay readable until the release function is called.
+	Snapshot(ctx context.Context, scans []BoundedScan) (release func(), err error)
+}
+
+// A BoundedScan is a table that a query is about to read.
+type BoundedScan struct {
+	Path    string
+	Options *connect.Options
+}
+
 // Table describes a source. Only the first three fields are required.
 type Table struct {
 	Options connect.Options // the query's options, with defaults filled in by the connector
 	Schema  types.Schema
 	Size    int64 // size in bytes, or -1 if unknown; determines scan parallelism
+
+	Name   string   // the default table qualifier of the columns; derived from the path if empty
+	Hidden []string // columns that * does not select
+	// Key lists the columns by which each row replaces an earlier one. It takes precedence over the
+	// key option.
+	Key []string
+	// Deleted names the hidden BOOL column that marks deletions in a keyed table or a changelog, or
+	// is empty.
+	Deleted string
+	// IsChangelog indicates that each row of a stream inserts that row into a table, or deletes an
+	// equal row if its Deleted column is true. See connect.TableSplit.ReplacesTable.
+	IsChangelog bool
 
 	Notices  []string           // warnings for the user
 	ReadOnce bool               // the rows cannot be replayed, so a stream keeps no checkpoint
@@ -102,7 +136,31 @@ type Writer interface {
 	// schema is not known yet.
 	CheckTarget(path string, o connect.Options, columns types.Schema) (connect.Options, error)
 	// NewSink starts a transaction. The engine commits it after committing all files of the query,
-	// and from then on does not retry a bounded query. A stream may repeat a transaction: see
-	// connect.Delivery.
+	// and from then on does not retry a bounded query. For a stream, o.Delivery is set.
 	NewSink(ctx context.Context, path string, schema types.Schema, o connect.Options) (connect.Sink, error)
+}
+
+// CheckColumnNames checks that the columns of a sink can pass through an outbox, which identifies
+// them by name.
+func CheckColumnNames(path string, columns types.Schema, o connect.Options) error {
+	for i, c := range columns {
+		e := &connect.Error{File: path, Column: c.Name, Hint: "use RENAME or AS to give it another name"}
+		if slices.Contains(columns[:i].Names(), c.Name) {
+			e.Msg = "appears more than once"
+			return e
+		}
+		if c.Name == DeletedColumn && len(o.Key) == 0 {
+			e.Msg = "has a reserved name"
+			return e
+		}
+	}
+	return nil
+}
+
+// A StreamWriter is a Writer that streams can write to, through their outbox. A stream keeps
+// retrying after errors of the kinds errkind.Unavailable and errkind.Conflict.
+type StreamWriter interface {
+	Writer
+	// LastDelivery returns the last connect.Delivery.Sequence that was committed for a stream, or 0.
+	LastDelivery(ctx context.Context, path string, o connect.Options, stream string) (int64, error)
 }

@@ -28,12 +28,49 @@ type FollowRequest struct {
 	// Checkpointed indicates that Advance and Position are called before an epoch reads its splits.
 	Checkpointed bool
 	Notice       func(string) // shows a warning to the user
+
+	// The remaining fields apply only to connectors that are not file-based.
+	Job    string   // name of the job that the stream runs as, or ""
+	Needed []string // the columns that the query reads
+	// Resource is a unique ID under which a job may create something in the source system. It is
+	// set only for a ResourceOwner, and is the same whenever the job restarts.
+	Resource string
+	// InsertionsOnly indicates that the query keeps no copy of a changelog's table. The follower
+	// must then fail rather than send rows that it has sent before.
+	InsertionsOnly bool
 }
+
+// A ResourceOwner is a Followable that creates something in the source system for each job, such as
+// a replication slot.
+type ResourceOwner interface {
+	// ReleaseResource removes what was created for a FollowRequest.Resource. It is called until it
+	// succeeds, once the job no longer exists. It must succeed if there is nothing to remove.
+	ReleaseResource(ctx context.Context, path, resource string) error
+	// CheckResource returns the problems with the resource of a job that is not running.
+	CheckResource(ctx context.Context, path, resource string) []Warning
+}
+
+// An Acknowledger is a Follower that reports its progress to the source system.
+type Acknowledger interface {
+	// Acknowledge is called after an epoch has committed, when the current position is final. It
+	// must not block.
+	Acknowledge()
+}
+
+// A Warner is a Follower that can have problems that do not stop it.
+type Warner interface {
+	// Warnings returns the current problems.
+	Warnings() []Warning
+}
+
+// A Warning describes a problem of a running stream that needs attention.
+type Warning struct{ Text, Hint string }
 
 // Follower finds the rows that are added to a table. Its methods are not called concurrently.
 type Follower interface {
 	// Next returns splits that cover the rows after the current position. It does not block or move
-	// the position. It returns io.EOF if the table will never have more rows.
+	// the position. It returns io.EOF if the table will never have more rows. An empty split
+	// announces a partition, which then holds back the watermark, or its end.
 	Next(ctx context.Context) ([]connect.TableSplit, error)
 	// Advance moves the position past the splits returned by the last call to Next. It must not
 	// acknowledge them to the source system, because the epoch can still fail and the stream then

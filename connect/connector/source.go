@@ -6,7 +6,6 @@ import (
 	"io"
 	"iter"
 
-	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
 
 	"github.com/rainsql/rainsql/connect"
@@ -17,13 +16,14 @@ import (
 )
 
 // A ReadFunc yields the rows of a split in batches of at most scan.BatchRows rows, allocated from
-// scan.Alloc. Each batch contains all columns of the table and is owned by the consumer once
-// yielded.
-type ReadFunc func(ctx context.Context, split connect.TableSplit, scan connect.Scan) iter.Seq2[*connect.Batch, error]
+// scan.Alloc. Each batch has the columns of the scan, and is owned by the consumer once yielded. A
+// pseudo-column may be nil. The function adds the rows that it skips or changes to the statistics.
+type ReadFunc func(
+	ctx context.Context, split connect.TableSplit, scan connect.Scan, stats *connect.Stats,
+) iter.Seq2[*connect.Batch, error]
 
-// NewSource returns a source for Connector.Open. The source selects the columns that a scan needs
-// and adds the pseudo-columns. The _file column holds the split's partition, and the other
-// pseudo-columns are NULL.
+// NewSource returns a source for Connector.Open. It fills in the pseudo-columns that the ReadFunc
+// omits: _file holds the split's partition, and the others are NULL.
 func NewSource(schema types.Schema, splits []connect.TableSplit, read ReadFunc) connect.Source {
 	return &source{schema, splits, read}
 }
@@ -48,7 +48,7 @@ func (s *source) Splits(int64) (list []connect.Split, _ error) {
 func (s *source) Open(ctx context.Context, split connect.Split, scan connect.Scan) (connect.Reader, error) {
 	scan.BatchRows = cmp.Or(scan.BatchRows, vec.MaxBatchRows)
 	r := &reader{ctx: ctx, split: split, scan: scan}
-	r.next, r.stop = iter.Pull2(s.read(ctx, s.splits[split.Ordinal], scan))
+	r.next, r.stop = iter.Pull2(s.read(ctx, s.splits[split.Ordinal], scan, &r.stats))
 	return r, nil
 }
 
@@ -62,34 +62,28 @@ type reader struct {
 }
 
 func (r *reader) Next() (*connect.Batch, error) {
-	all, err, ok := r.next()
-	if err != nil {
-		return nil, err
-	}
-	if ok {
-		defer all.Release()
-	}
+	b, err, ok := r.next()
 	switch {
-	case r.ctx.Err() != nil: // don't mistake a canceled ReadFunc for the end of the split
+	case r.ctx.Err() != nil && (!ok || err != nil): // don't mistake a canceled ReadFunc for the end of the split
 		return nil, context.Cause(r.ctx)
+	case err != nil:
+		return nil, err
 	case !ok:
 		r.stats.Bytes = r.split.Length
 		return nil, io.EOF
-	case all.Rows > vec.MaxBatchRows:
-		return nil, errkind.Internal.Errorf("internal: %s returned an oversized batch of %d rows",
-			r.split.File, all.Rows)
 	}
-	b := &connect.Batch{Rows: all.Rows, Columns: make([]arrow.Array, len(r.scan.Columns))}
 	for i, c := range r.scan.Columns {
-		switch c.Pseudo {
-		case "":
-			b.Columns[i] = all.Columns[c.Index]
-			b.Columns[i].Retain()
-		case connect.PseudoFile:
+		switch {
+		case b.Columns[i] != nil:
+		case c.Pseudo == connect.PseudoFile:
 			b.Columns[i] = column.ConstantColumn(r.scan.Alloc, i, b.Rows, r.split.File)
 		default:
 			b.Columns[i] = array.MakeArrayOfNull(r.scan.Alloc, types.INT.Arrow(), b.Rows)
 		}
+	}
+	if b.Rows > vec.MaxBatchRows {
+		b.Release()
+		return nil, errkind.Internal.Errorf("internal: %s returned an oversized batch of %d rows", r.split.File, b.Rows)
 	}
 	r.stats.Rows += int64(b.Rows)
 	return b, nil

@@ -170,7 +170,9 @@ func (w *walker) fixRowWidth(out *column.Spans, p, end, seps int) (keep bool, er
 	}
 	switch w.policy {
 	case connect.SkipRows:
-		out.Skipped++
+		if out.Skipped++; out.Reject != nil {
+			out.Reject(p, connect.Error{Msg: w.widthMismatch(seps)})
+		}
 		return false, nil
 	case connect.Nullify:
 		out.Nulled++
@@ -187,9 +189,17 @@ func (w *walker) fixRowWidth(out *column.Spans, p, end, seps int) (keep bool, er
 	if w.width == 1 && w.other != "" {
 		hint = fmt.Sprintf("if the fields are separated by %s, add (delimiter = '%[1]s') after the file name", w.other)
 	}
-	return false, &scan.Fault{At: p, Err: connect.Error{
-		Msg: fmt.Sprintf("row has %s, expected %d", plural(seps+1-w.spare, "field"), w.width-w.spare), Hint: hint,
-	}}
+	return false, &scan.Fault{At: p, Err: connect.Error{Msg: w.widthMismatch(seps), Hint: hint}}
+}
+
+func (w *walker) widthMismatch(seps int) string {
+	return fmt.Sprintf("row has %s, expected %d", plural(seps+1-w.spare, "field"), w.width-w.spare)
+}
+
+// RowText implements scan.RowTexts.
+func (w *walker) RowText(start int, _ *connect.Error) []byte {
+	end, _, _ := w.findEnd(start)
+	return bytes.TrimSuffix(w.data[start:end], []byte{'\r'})
 }
 
 func plural(n int, what string) string {

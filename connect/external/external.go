@@ -38,6 +38,9 @@ type Access struct {
 	// Getenv looks up a setting or secret by the environment variable name that is conventional for
 	// the storage system.
 	Getenv func(name string) string
+	// IsShared indicates that the credentials belong to a server, whose users must not be able to
+	// send them to hosts of their own choice or to name files on the server's disk.
+	IsShared bool
 	// RootCAs holds the trusted certificate authorities. If nil, the system roots are used.
 	RootCAs *x509.CertPool
 	// CacheBytes is the size of the cache of downloaded data. If zero, DefaultCacheBytes is used.

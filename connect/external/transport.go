@@ -74,15 +74,23 @@ func (d *dialer) findProxy(r *http.Request) (*url.URL, error) {
 }
 
 func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	if _, isProxy := d.proxies.Load(address); isProxy {
+		return Access{}.Dial(ctx, network, address)
+	}
+	return d.access.Dial(ctx, network, address)
+}
+
+// Dial connects to an address if CheckIP allows it.
+func (a Access) Dial(ctx context.Context, network, address string) (net.Conn, error) {
 	to := &net.Dialer{Timeout: dialTimeout, KeepAlive: 30 * time.Second}
-	if _, isProxy := d.proxies.Load(address); d.access.CheckIP != nil && !isProxy {
+	if a.CheckIP != nil {
 		// The Control function runs after DNS resolution.
 		to.Control = func(_, address string, _ syscall.RawConn) error {
 			found, err := netip.ParseAddrPort(address)
 			if err != nil {
 				return err
 			}
-			return d.access.CheckIP(found.Addr().Unmap())
+			return a.CheckIP(found.Addr().Unmap())
 		}
 	}
 	return to.DialContext(ctx, network, address)

@@ -21,14 +21,21 @@ import (
 // columns, any other key causes an error that matches connect.ErrGuess; otherwise the key is
 // ignored. Naming a key in the columns option adds it as a column.
 func Open(ctx context.Context, in scan.Input, display, format string, o connect.Options) (*scan.Source, error) {
+	start, err := scan.TextStart(in, display)
+	if err != nil {
+		return nil, err
+	}
+	return openAt(ctx, in, start, display, format, o)
+}
+
+// openAt implements Open for text that starts at the given offset.
+func openAt(
+	ctx context.Context, in scan.Input, start int64, display, format string, o connect.Options,
+) (*scan.Source, error) {
 	o = o.Normalized()
 	policy, err := o.ErrorPolicy()
 	if err != nil {
 		return nil, &connect.Error{File: display, Msg: err.Error()}
-	}
-	start, err := scan.TextStart(in, display)
-	if err != nil {
-		return nil, err
 	}
 	l := layout{lines: format == "jsonl"}
 	if !o.FixedColumns && !o.UsualLayout {

@@ -1,6 +1,7 @@
 package json
 
 import (
+	"bytes"
 	"fmt"
 	"strings"
 
@@ -27,6 +28,8 @@ type walker struct {
 	rows  int // completed rows in the current block
 	row   int // total number of rows read
 
+	rowEnds map[int]int // end offset of each row in the block, by start offset; only for REJECTS INTO
+
 	// The following fields hold the state of the current row.
 	novel  string       // path of an unknown key, if any
 	odd    int          // number of type mismatches in nested columns
@@ -39,7 +42,7 @@ func newWalker(
 ) *walker {
 	w := &walker{
 		chunkPosition: chunkPosition{frames: frames}, layout: l, policy: policy, root: newObject("", refuseUnknownKeys),
-		spans: make([]column.Span, len(wanted)),
+		spans: make([]column.Span, len(wanted)), rowEnds: map[int]int{},
 	}
 	for _, f := range schema {
 		w.root.addKey(f.Name)
@@ -102,6 +105,7 @@ func (w *walker) Begin(c scan.Chunk) scan.ChunkSummary {
 // Rows locates the requested values in at most the given number of rows.
 func (w *walker) Rows(out *column.Spans, max, limit int) (more bool, err error) {
 	w.rows = 0
+	clear(w.rowEnds)
 	for _, n := range w.nested {
 		n.tree.Cut(0)
 		n.nested.Fresh, n.nested.Odd = true, false
@@ -146,6 +150,9 @@ func (w *walker) readNextRow(out *column.Spans, limit int) (found, more bool, er
 	if !more || len(row) == 0 {
 		return false, more, err
 	}
+	if out.Reject != nil {
+		w.rowEnds[w.from] = w.from + len(row)
+	}
 	fault := w.readRow(row)
 	switch {
 	case fault == nil && w.novel != "":
@@ -162,22 +169,31 @@ func (w *walker) readNextRow(out *column.Spans, limit int) (found, more bool, er
 	switch w.policy {
 	case connect.Fail:
 		w.pos = w.from
-		if fault != nil {
-			return false, false, &scan.Fault{At: w.from, Err: connect.Error{
-				Msg: fault.Error(), Hint: "use on_error = 'skip' to skip such rows", Malformed: true,
-			}}
-		}
-		n := w.strays[0]
-		return false, false, &scan.Fault{
-			At: w.from, Err: column.MisfitError(n.field, n.details, w.data[n.stray:w.skipValue(n.stray)], false),
-		}
+		return false, false, &scan.Fault{At: w.from, Err: w.rowError(fault)}
 	case connect.SkipRows:
-		out.Skipped++
+		if out.Skipped++; out.Reject != nil {
+			out.Reject(w.from, w.rowError(fault))
+		}
 		return false, true, nil
 	}
 	out.Nulled++
 	w.addMissingNulls()
 	return true, true, nil
+}
+
+// rowError returns the error for the current row, which has either a syntax error or a value of the
+// wrong shape.
+func (w *walker) rowError(fault *syntaxError) connect.Error {
+	if fault != nil {
+		return connect.Error{Msg: fault.Error(), Hint: "use on_error = 'skip' to skip such rows", Malformed: true}
+	}
+	n := w.strays[0]
+	return column.MisfitError(n.field, n.details, w.data[n.stray:w.skipValue(n.stray)], false)
+}
+
+// RowText implements scan.RowTexts.
+func (w *walker) RowText(start int, _ *connect.Error) []byte {
+	return bytes.TrimSuffix(w.data[start:w.rowEnds[start]], []byte{'\r'})
 }
 
 // readRow locates the requested values of a row.

@@ -87,8 +87,7 @@ type objectReader struct {
 	err  error
 }
 
-// misfit is the replacement for a line that does not match the format. It is deliberately invalid
-// JSON.
+// misfit is put before a line that does not match the format, to make the line invalid JSON.
 const misfit = "?"
 
 // Read implements io.Reader.
@@ -128,7 +127,7 @@ func (o *objectReader) next() {
 		before := len(o.out)
 		var ok bool
 		if o.out, ok = o.line(o.out, line); !ok {
-			o.out = append(o.out[:before], misfit...)
+			o.out = append(append(o.out[:before], misfit...), line...)
 		}
 	}
 	o.out = append(o.out, '\n')

@@ -1,6 +1,7 @@
 package logs
 
 import (
+	"bytes"
 	"errors"
 
 	"github.com/rainsql/rainsql/connect"
@@ -14,6 +15,7 @@ type objectWalker interface {
 	scan.Walker
 	scan.NestedWalker
 	scan.RowFilter
+	scan.RowTexts
 }
 
 // walker rewrites errors so that they refer to the log rather than to the intermediate JSON.
@@ -30,6 +32,13 @@ func (w *walker) Rows(out *column.Spans, most, limit int) (more bool, err error)
 func (w *walker) Count(out *column.Spans, limit int) (rows int, err error) {
 	rows, err = w.objectWalker.Count(out, limit)
 	return rows, describeMisfit(err, w.format)
+}
+
+// RowText implements scan.RowTexts. A line that matches the format but has an invalid value is
+// returned as a JSON object.
+func (w *walker) RowText(start int, reason *connect.Error) []byte {
+	_ = describeMisfit(reason, w.format) // modifies the reason in place
+	return bytes.TrimPrefix(w.objectWalker.RowText(start, reason), []byte(misfit))
 }
 
 // describeMisfit rewrites an error about a line that does not match the format. The error may come

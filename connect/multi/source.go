@@ -80,7 +80,7 @@ func openAll(ctx context.Context, files []string, o connect.Options, table table
 	said := o.Columns
 	table.declared = said
 	o.PartialColumns = o.Header == nil || *o.Header
-	skips, err := o.ErrorPolicy()
+	skips, err := o.FileErrorPolicy()
 	if err != nil {
 		return nil, err
 	}

@@ -74,6 +74,9 @@ func newReader(ctx context.Context, s *Source, split connect.Split, end int64, s
 	r.scan.BatchRows = min(scan.BatchRows, vec.RowsPerBatch(values))
 	r.blockRows = min(column.BlockRows, r.scan.BatchRows, max(1, maxBlockSpans/max(1, len(wanted))))
 	r.spans = column.NewShortSpans(len(wanted), r.blockRows)
+	if scan.Reject != nil {
+		r.spans.Reject = r.reject
+	}
 	var nested func(int) column.Converter
 	if n, ok := r.walker.(NestedWalker); ok {
 		nested = func(at int) column.Converter { return n.Column(at, pool) }
@@ -247,6 +250,17 @@ func (r *reader) count() (*connect.Batch, error) {
 		return nil, err
 	}
 	return &connect.Batch{Rows: n}, err
+}
+
+// reject implements column.Spans.Reject.
+func (r *reader) reject(start int, reason connect.Error) {
+	line, _, _ := bytes.Cut(r.text.Data[start:], newline)
+	if w, ok := r.walker.(RowTexts); ok {
+		line = w.RowText(start, &reason)
+	}
+	r.scan.Reject(connect.Reject{
+		File: r.src.Display, Line: r.lineOf(start), Offset: r.base + int64(start), Text: line, Reason: reason.Reason(),
+	})
 }
 
 // locateFault adds the file and line to a walker's error.

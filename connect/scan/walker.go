@@ -47,6 +47,13 @@ type NestedWalker interface {
 	Column(at int, alloc memory.Allocator) column.Converter
 }
 
+// RowTexts is implemented by a Walker whose rows are not simply the lines of the chunk.
+type RowTexts interface {
+	// RowText returns the source text of the rejected row that starts at the given offset of the
+	// current block. It may rewrite the reason for the rejection.
+	RowText(start int, reason *connect.Error) []byte
+}
+
 // A Fault is an error at an offset in a chunk. The reader adds the file name and line number.
 type Fault struct {
 	At  int

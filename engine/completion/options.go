@@ -7,6 +7,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/formats"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/parser/complete"
@@ -35,7 +36,7 @@ func (c *completer) addOptions() {
 		return
 	}
 	names := map[complete.Use][]string{
-		complete.OfSource: analyze.SourceOptions(), complete.OfSink: analyze.SinkOptions(),
+		complete.OfSource: analyze.OptionsOf(c.want.Path, false), complete.OfSink: analyze.OptionsOf(c.want.Path, true),
 		complete.OfProgram: analyze.ProgramOptions(), complete.OfExplain: {"format"},
 	}[c.want.Use]
 	// An option name is always followed by "=". This includes null, which is a keyword elsewhere.
@@ -74,7 +75,11 @@ var optionDetails = map[string]string{
 	"escape_formulas": "prefix CSV values that look like spreadsheet formulas with an apostrophe",
 	"roll":            "start a new output file after this duration or size, such as 10s, 1h, 128MB",
 	"partition_by":    "write one file per value of these columns, as in 'out/{country}.csv'",
-	"timeout":         "how long the program may go without reading or writing, such as 30s",
+	"key":             "columns that identify a row", "start": "earliest, latest, group, a timestamp, or offsets such as '0:15,1:20'",
+	"group": "Kafka consumer group that receives the progress", "registry": "URL of the schema registry",
+	"on_data_loss": "fail or skip if Kafka has deleted unread messages", "query": "SQL query for PostgreSQL to run",
+	"parallel": "whether to read over several connections", "publication": "existing PostgreSQL publication to use",
+	"timeout": "how long the program may go without reading or writing, such as 30s",
 }
 
 func (c *completer) addOptionValues() {
@@ -84,7 +89,9 @@ func (c *completer) addOptionValues() {
 	var texts []string
 	switch c.want.Option {
 	case "format":
-		texts = formats.Names()
+		if texts = formats.Names(); !registry.Lookup(c.want.Path).Files {
+			texts = registry.Lookup(c.want.Path).Formats
+		}
 		switch c.want.Use {
 		case complete.OfExplain:
 			texts = []string{"text", "json", "dot"}

@@ -64,6 +64,23 @@ func (c *ExternalClients) connector(url string) (connector.Connector, error) {
 	return c.connectors[d], nil
 }
 
+// CheckAllowed returns an error if queries may not access a URL. It makes no connection.
+func (c *ExternalClients) CheckAllowed(url string) error {
+	_, err := c.allowedDriver(url)
+	return err
+}
+
+// CloseIdleConnections closes the connections that no query is using.
+func (c *ExternalClients) CloseIdleConnections() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, conn := range c.connectors {
+		if closer, ok := conn.(io.Closer); ok {
+			_ = closer.Close() // the connections have no pending writes
+		}
+	}
+}
+
 // find returns the file system and the client for a URL.
 func (c *ExternalClients) find(url string) (external.System, external.Client, error) {
 	d, err := c.allowedDriver(url)

@@ -265,7 +265,7 @@ func resolveCommonFormat(
 	if _, ok := formats.DetectByName(pattern); ok || o.Format != "" {
 		return formats.ResolveOptions(pattern, pattern, o)
 	}
-	policy, _ := o.ErrorPolicy() // an invalid policy is reported when the files are opened
+	policy, _ := o.FileErrorPolicy() // an invalid policy is reported when the files are opened
 	var resolved connect.Options
 	var first string
 	var skipped error

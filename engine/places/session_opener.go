@@ -120,12 +120,25 @@ func (h *SessionOpener) Target(ctx context.Context, path string) (connector.Writ
 	switch {
 	case err != nil:
 		return nil, err
-	case h.Store.confined:
-		return nil, confinedError(path)
 	case !ok:
 		return nil, &connect.Error{File: secrets.Mask(path), Msg: "is read-only", Hint: "write to a file instead"}
 	}
 	return w, nil
+}
+
+// StreamTarget returns the connector that receives the outbox of a stream.
+func (h *SessionOpener) StreamTarget(ctx context.Context, path string) (connector.StreamWriter, error) {
+	w, err := h.Target(ctx, path)
+	stream, ok := w.(connector.StreamWriter)
+	switch {
+	case err != nil:
+		return nil, err
+	case h.Store.confined:
+		return nil, confinedError(path)
+	case !ok:
+		return nil, &connect.Error{File: path, Msg: "cannot be written by a continuous query", Hint: "remove FOLLOW"}
+	}
+	return stream, nil
 }
 
 // SourcePlace is like Place, but for a path that will be read.
@@ -182,6 +195,10 @@ func (h *SessionOpener) NewSink(
 ) (connect.Sink, error) {
 	if h.Memory != nil && strings.HasPrefix(path, MemoryPath) {
 		return h.Memory.newSink(path, schema), nil
+	}
+	// Target does not check this, because a confined session may create a job that writes here.
+	if h.Store.confined && !registry.Lookup(path).Files {
+		return nil, confinedError(path)
 	}
 	w, err := h.Target(ctx, path)
 	if err != nil {

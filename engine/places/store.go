@@ -29,6 +29,7 @@ type Store struct {
 	ranges *connect.SplitRanges
 
 	clients  *ExternalClients // clients for remote storage
+	borrowed bool             // the clients are shared with other engines
 	confined bool             // queries may write only to the store
 
 	mu   sync.Mutex
@@ -47,7 +48,7 @@ func NewStore(cfg sdfs.Config, existing *sdfs.Store, remote bool) *Store {
 // Reach configures the store so that queries use the given shared clients for remote storage.
 func (s *Store) Reach(clients *ExternalClients) *Store {
 	if clients != nil {
-		s.clients = clients
+		s.clients, s.borrowed = clients, true
 	}
 	return s
 }
@@ -198,6 +199,9 @@ func (s *Store) HasLogs(path string) bool { return path == shippedlogs.Pattern &
 
 // Close closes the store if the engine opened it.
 func (s *Store) Close() error {
+	if s.clients != nil && !s.borrowed {
+		s.clients.CloseIdleConnections()
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.open == nil {

@@ -31,6 +31,9 @@ func (v TableVersion) IsSame(earlier TableVersion) bool {
 // modTimeResolution is the coarsest resolution of modification times among common file systems.
 const modTimeResolution = 2 * time.Second
 
+// unversionedLifetime is how long a topic or a database table is assumed not to change.
+const unversionedLifetime = 5 * time.Second
+
 // HasTableVersions reports whether TableVersion can detect changes at path.
 func HasTableVersions(path string) bool {
 	d := registry.Lookup(path)
@@ -67,6 +70,9 @@ func (s *Store) objectVersion(ctx context.Context, path string) (v TableVersion,
 // TableVersion returns the current version of the files at path, which may be a glob. It does not
 // read their rows.
 func (s *Store) TableVersion(ctx context.Context, path string) (v TableVersion, err error) {
+	if !registry.Lookup(path).Files {
+		return TableVersion{Stamp: time.Now().Truncate(unversionedLifetime).String()}, nil
+	}
 	if !HasTableVersions(path) {
 		return v, nil
 	}

@@ -33,12 +33,12 @@ func newStreamConfig(env Env, q *analyze.Query, piped bool) streamConfig {
 		}
 	}
 	goesOn := q.Stream.Limit < 0 && !piped
-	if t := q.Plan.Target; t != nil && t.Options.Roll != "" && !goesOn {
+	if t := q.Plan.Target; t != nil && t.NeedsOutbox() && !goesOn {
 		return streamConfig{
 			dir: places.StreamFolder + "session-" + strconv.FormatUint(rand.Uint64(), 36) + "/", isStored: true,
 			isTemporary: true,
 		}
-	} else if t != nil && (registry.Lookup(t.Path).Checkpointed || t.Options.Roll != "") && goesOn {
+	} else if t != nil && (registry.Lookup(t.Path).Checkpointed || t.NeedsOutbox()) && goesOn {
 		return streamConfig{
 			dir: streamDir(withoutOptions(env.Text), env.Params,
 				slices.Sorted(slices.Values(followedPaths(q.Stream)))),

@@ -13,6 +13,9 @@
 //   - The notes of each event time clock (event_clock.go) hold the row counts and the latest event
 //     time of each file. The next epoch derives its watermark from them.
 //
+// Rows for a target outside the store are committed to an outbox, and are delivered afterward: as
+// rolling files (outbox.go), or to a broker or database (deliverer.go).
+//
 // The frontier is written only if it has not changed since the query read it, so an epoch commits
 // only once even if two drivers are running.
 //

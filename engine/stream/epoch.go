@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/connect/follow"
 	"github.com/rainsql/rainsql/internal/human"
 	"github.com/rainsql/rainsql/planner/dag"
@@ -64,6 +65,9 @@ func (st *continuousQuery) addCheckpoint(plan *logical.Sink, e incremental.Epoch
 	if st.outbox != nil && plan.Target != nil {
 		plan.Target = st.outbox.fileOfEpoch(st.cfg.dir, e.Number, now)
 	}
+	if st.deliverer != nil && plan.Target != nil {
+		plan.Target = st.deliveryFile(e.Number)
+	}
 	at, err := st.currentFrontier(e)
 	if err != nil {
 		return at, err
@@ -100,7 +104,10 @@ func (st *continuousQuery) runEpoch(ctx context.Context, now time.Time) error {
 	if !st.cfg.isStored {
 		st.advanceSources()
 	}
+	st.queueDelivery(e.Number)
+	st.acknowledgeSources()
 	if st.stored != nil && !st.hasRun {
+		st.releaseUnusedResources(ctx)
 		if err := st.removeReplacedFiles(ctx); err != nil {
 			return err
 		}
@@ -114,6 +121,7 @@ func (st *continuousQuery) runEpoch(ctx context.Context, now time.Time) error {
 	}
 	e.First, e.Replay, e.Imports, e.Given = false, false, nil, e.Given+countResultRows(done, plan.Target)
 	st.epoch, st.hasRun, st.mustRun = e, true, false
+	before := st.total
 	st.addCounts(done)
 	if st.env.Job != nil && done.Skipped+done.Nulled > 0 { // otherwise these counts are reported only at the end
 		at.Total.Read += done.Skipped
@@ -127,7 +135,8 @@ func (st *continuousQuery) runEpoch(ctx context.Context, now time.Time) error {
 	if err := st.readClockNotes(ctx, st.env.Now()); err != nil {
 		return err
 	}
-	if st.cfg.report != nil {
+	st.recent.add(st.total.Read-before.Read, st.total.Late-before.Late, done.Skipped)
+	if st.took = st.env.Now().Sub(e.Time); st.cfg.report != nil {
 		st.cfg.report(st)
 	}
 	return nil
@@ -138,6 +147,15 @@ func (st *continuousQuery) advanceSources() {
 	for _, path := range st.stream.Paths {
 		if fl := st.sources.follows[path]; len(fl.splits) > 0 {
 			fl.follower.Advance()
+		}
+	}
+}
+
+// acknowledgeSources informs the sources that their positions are committed.
+func (st *continuousQuery) acknowledgeSources() {
+	for _, path := range st.stream.Paths {
+		if a, ok := st.sources.follows[path].follower.(connector.Acknowledger); ok {
+			a.Acknowledge()
 		}
 	}
 }
@@ -208,7 +226,7 @@ func (st *continuousQuery) reportCounts() {
 		text += fmt.Sprintf(", %s without an event time", human.Thousands(t.Untimed))
 	}
 	if t.Skipped > 0 {
-		text += fmt.Sprintf(", %s skipped (on_error = 'skip')", human.Thousands(t.Skipped))
+		text += fmt.Sprintf(", %s %s", human.Thousands(t.Skipped), st.sources.skipWording())
 	}
 	if t.Nulled > 0 {
 		text += fmt.Sprintf(", %s with values replaced by NULL (on_error = 'null')", human.Thousands(t.Nulled))

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/apache/arrow-go/v18/arrow/memory"
-
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr/vec"
 	"github.com/rainsql/rainsql/internal/human"
@@ -45,7 +43,7 @@ func (c *eventClock) markActiveFiles(found []connect.TableSplit, now time.Time) 
 	}
 	for _, p := range found {
 		f := c.files[p.Partition]
-		if f == nil && p.IsEmpty() {
+		if f == nil && p.IsEmpty() && p.Last {
 			continue
 		}
 		if f == nil {
@@ -113,7 +111,6 @@ func (c *eventClock) watermark(now time.Time) (at int64, waits bool) {
 func (st *continuousQuery) readClockNotes(ctx context.Context, readAt time.Time) error {
 	var now clockNote     // totals over all clocks
 	var aheadBefore int64 // future-dated rows seen by superseded clocks, which mostly saw the same rows
-	before := st.total.Read
 	for _, c := range st.clocks {
 		src, err := st.state.open(ctx, c.Notes)
 		if err != nil {
@@ -150,24 +147,23 @@ func (st *continuousQuery) readClockNotes(ctx context.Context, readAt time.Time)
 	t := &st.total
 	t.Late, t.Untimed, t.Ahead, t.Furthest = t.Late+now.late, t.Untimed+now.untimed, t.Ahead+
 		now.ahead, max(t.Furthest, now.furthest)
-	st.recent.add(t.Read-before, now.late)
 	st.reportUnusedRows(now)
 	return nil
 }
 
-// RecentRows counts a job's most recent rows and how many of them were late.
-type RecentRows struct{ Read, Late int64 }
+// RecentRows counts a job's most recent rows, and how many of them were late or invalid.
+type RecentRows struct{ Read, Late, Skipped int64 }
 
 // maxRecentRows is the number of rows that count as recent.
 const maxRecentRows = 1000
 
-func (r *RecentRows) add(read, late int64) {
+func (r *RecentRows) add(read, late, skipped int64) {
+	share := 1.0
 	if sum := r.Read + read; sum > maxRecentRows { // decay the weight of older rows
-		share := float64(maxRecentRows) / float64(sum)
-		r.Read, r.Late, read, late = int64(float64(r.Read)*share), int64(float64(r.Late)*share),
-			int64(float64(read)*share), int64(float64(late)*share)
+		share = float64(maxRecentRows) / float64(sum)
 	}
-	r.Read, r.Late = r.Read+read, r.Late+late
+	scaled := func(n int64) int64 { return int64(float64(n) * share) }
+	r.Read, r.Late, r.Skipped = scaled(r.Read+read), scaled(r.Late+late), scaled(r.Skipped+skipped)
 }
 
 // reportedRowKinds records which notices have been emitted, so that each appears only once.
@@ -212,15 +208,7 @@ type clockNote struct {
 // forEachClockNote calls f for each row of a clock's statistics, and then closes the source.
 func forEachClockNote(src connect.Source, f func(clockNote)) (err error) {
 	defer func() { err = errors.Join(err, src.Close()) }()
-	splits, err := src.Splits(0)
-	if err != nil {
-		return err
-	}
-	scan := connect.Scan{Alloc: memory.DefaultAllocator}
-	for i := range src.Schema() {
-		scan.Columns = append(scan.Columns, connect.Column{Index: i})
-	}
-	return connect.ReadBatches(context.Background(), src, splits, scan, func(b *connect.Batch) error {
+	return readAll(context.Background(), src, func(b *connect.Batch) error {
 		decodeClockNotes(b, f)
 		return nil
 	})

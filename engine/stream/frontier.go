@@ -33,13 +33,14 @@ type frontier struct {
 	Reading map[string]*connect.Reading `json:",omitempty"` // each source's parsing settings, by path
 	Keyed   *keyedState                 `json:",omitempty"` // nil if the query has no stateful operators
 	Time    time.Time                   `json:",omitzero"`  // the value of now() in the epoch
-	// never written; read from the checkpoints of earlier releases
+	// Groups is never written; it is only read from the checkpoints of earlier releases.
 	Groups []format1Group `json:",omitempty"`
 	// States is false only in the checkpoints of release 80ec0ae, which saved raw rows for some
 	// aggregates.
-	States bool         `json:",omitempty"`
-	Clocks []clockState `json:",omitempty"`
-	Outbox *outboxState `json:",omitempty"` // state of the rows awaiting delivery
+	States   bool           `json:",omitempty"`
+	Clocks   []clockState   `json:",omitempty"`
+	Outbox   *outboxState   `json:",omitempty"` // state of the rows awaiting delivery
+	Delivery *deliveryState `json:",omitempty"` // replaces Outbox if the target is not a file
 	// SavepointFiles lists the other files of a savepoint, so that a missing file is detected. It
 	// is nil in a job's directory.
 	SavepointFiles []string `json:",omitempty"`
@@ -86,6 +87,9 @@ func (st *continuousQuery) currentFrontier(e incremental.Epoch) (frontier, error
 		state := st.outbox.state
 		f.Outbox = &state
 	}
+	if st.deliverer != nil {
+		f.Delivery = st.deliverer.savedState()
+	}
 	for _, c := range st.clocks {
 		s := clockState{Name: c.Notes, Used: c.Used, Read: &c.Read, Latest: c.latest, Files: map[string]fileState{}}
 		for name, file := range c.files {
@@ -95,7 +99,7 @@ func (st *continuousQuery) currentFrontier(e incremental.Epoch) (frontier, error
 	}
 	for _, path := range st.stream.Paths {
 		fl := st.sources.follows[path]
-		f.Columns[path] = fl.table.Schema
+		f.Columns[tails.SavedPath(path)] = fl.table.Schema
 		if r := fl.table.Options.Reading; r != nil {
 			f.Reading[path] = r
 		}

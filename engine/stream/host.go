@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/exec/task"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/planner/analyze"
@@ -55,14 +56,17 @@ type Env struct {
 	AllowStateLoss bool
 	// PreviewBytes is the input size from which an epoch reads the event times of its rows in
 	// advance. 0 selects the default.
-	PreviewBytes int64
-	Alloc        memory.Allocator
-	MemoryLimit  int64  // the query's limit in bytes; 0 means no limit
-	TimeZone     string // the session's time zone; "" means UTC
+	PreviewBytes       int64
+	Alloc              memory.Allocator
+	MemoryLimit        int64 // the query's limit in bytes; 0 means no limit
+	OutboxLimit        int64 // see the outbox_limit setting; 0 selects the default
+	MaxRejectedPercent float64
+	TimeZone           string // the session's time zone; "" means UTC
 }
 
 // A Job is a stream that is run by a server.
 type Job struct {
+	Name   string
 	Folder string          // store directory for the checkpoint and the state
 	Drain  <-chan struct{} // closed to make the stream emit its open windows and stop
 	Report func(Status)    // called after each epoch
@@ -79,9 +83,11 @@ type Status struct {
 	LagTime, Took time.Duration
 	Watermark     time.Time
 	Operators     []OperatorState
+	Warnings      []connector.Warning
+	WaitReason    string
 }
 
-// OperatorState is the stored size of one state of a job.
+// OperatorState holds the stored size of one operator state in a job.
 type OperatorState struct {
 	What  string // describes the state; several states can have the same description
 	Bytes int64

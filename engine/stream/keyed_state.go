@@ -18,9 +18,9 @@ type keyedState struct {
 	States []incremental.State
 	IDs    []int // the ID under which each state is stored in the run files
 	NextID int   // IDs are not reused, because a dropped state stays in the run files until they are merged
-	Runs   []run // the run files from before the frontier's epoch
+	Runs   []run // the run files written before the frontier's epoch
 
-	Format1  bool   `json:",omitempty"` // see incremental.Options
+	Format1  bool   `json:",omitempty"` // the states have the layout of format 1
 	TimeZone string `json:",omitempty"`
 	// Growing lists the targets that hold a complete result but to which each epoch writes only the
 	// new rows.
@@ -68,6 +68,9 @@ func (f *frontier) resumeStates(info *incremental.Description, env Env, files []
 			r.keyed.Growing = append(r.keyed.Growing, t.Path)
 		}
 	}
+	if err := f.checkSameKindOfTarget(info); err != nil {
+		return r, err
+	}
 	matches := slices.Repeat([]int{-1}, len(info.States))
 	saved := &keyedState{}
 	switch {
@@ -100,7 +103,7 @@ func (f *frontier) resumeStates(info *incremental.Description, env Env, files []
 			err = errors.New("the query or the columns of its tables have changed, " +
 				"so new deletions would not match the rows that were already written")
 		case f.Keyed != nil && !slices.Equal(saved.Growing, r.keyed.Growing) && len(r.keyed.Growing) > 0:
-			err = fmt.Errorf("the output '%s' would lack the rows that were written before the change",
+			err = fmt.Errorf("the output '%s' would be missing the rows written before the query was edited",
 				r.keyed.Growing[0])
 		}
 		if !r.replay {
@@ -158,7 +161,7 @@ func (f *frontier) format1Imports(states []incremental.State, text string, files
 			continue
 		case !same && f.Groups == nil && len(groups) > 0:
 			return nil, errors.New("the checkpoint is from an earlier version of rainsql and does not describe its " +
-				"aggregates; run the original query once first")
+				"aggregates; run the unedited query once to upgrade it")
 		case !s.Importable || len(imports) == len(groups):
 			return nil, fmt.Errorf("%s is new, so it would not include the rows that were already read", s.What)
 		}
@@ -168,7 +171,7 @@ func (f *frontier) format1Imports(states []incremental.State, text string, files
 		}
 		if g.Window == "" && s.Window != "" && !sameWindows(f.Query, text) {
 			return nil, errors.New("the checkpoint is from an earlier version of rainsql and does not record its " +
-				"window size, and the query's windows have changed; run the original query once first")
+				"window size, and the query's windows have changed; run the unedited query once to upgrade it")
 		}
 		saved := incremental.State{What: g.What, Types: g.Types, Window: cmp.Or(g.Window, s.Window), Columns: s.Columns}
 		if _, err := incremental.MatchStates([]incremental.State{saved}, states[i:i+1], false); err != nil {

@@ -22,6 +22,9 @@ func MoveCheckpoint(text []byte, before, now map[string]sdfs.FileInfo) ([]byte, 
 	if err := f.MoveToStore(before, now); err != nil {
 		return nil, err
 	}
+	if f.Delivery != nil { // the target may have recorded epochs that are later than the backup
+		f.Delivery.Stream, f.Delivery.ReplacesFirst = newStreamID(), false
+	}
 	if f.Keyed != nil {
 		f.Keyed.Views = nil // the views are now in other directories
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/exec/state"
 	"github.com/rainsql/rainsql/planner/incremental"
+	"github.com/rainsql/rainsql/planner/logical"
 )
 
 // cacheBytes returns the size of the state cache for a query with the given memory limit. A larger
@@ -119,11 +120,24 @@ func (st *continuousQuery) open(ctx context.Context) error {
 	if st.outbox, err = newOutbox(st.target, st.info.Updating, from); err != nil {
 		return err
 	}
+	if err := st.startDeliverer(ctx, from); err != nil {
+		return err
+	}
 	for _, path := range st.stream.Paths {
 		fl := st.sources.follows[path]
 		r := connector.FollowRequest{
 			Path: path, Table: fl.table, From: st.last.Position(path), Checkpointed: st.cfg.isStored,
-			Notice: st.h.Notice,
+			Notice: st.h.Notice, Needed: neededColumns(st.stream.Plan.Optimized, path),
+			InsertionsOnly: slices.Contains(st.info.InsertionsOnly, path),
+		}
+		if fl.table.IsChangelog && st.epoch.Replay && !r.InsertionsOnly {
+			r.From = nil // the copy of the table is being rebuilt
+		}
+		if st.env.Job != nil {
+			r.Job = st.env.Job.Name
+		}
+		if r.Resource, err = st.resourceID(ctx, path); err != nil {
+			return err
 		}
 		r.FromEnd = from == nil && slices.Contains(st.stream.NewOnly, path) && !st.sources.Files.HasAwaited(path)
 		follower, err := fl.connector.Follow(ctx, r)
@@ -131,8 +145,28 @@ func (st *continuousQuery) open(ctx context.Context) error {
 			return err
 		}
 		fl.follower = follower
-		// force an epoch, so that the start position is checkpointed
+		// Force an epoch, so that the start position is checkpointed.
 		st.mustRun = st.mustRun || r.FromEnd && st.cfg.isStored
 	}
 	return nil
+}
+
+// neededColumns returns the names of the stored columns that a plan reads from a followed path.
+func neededColumns(plan *logical.Sink, path string) (names []string) {
+	visit := func(n logical.Node) {
+		s, ok := n.(*logical.Scan)
+		if !ok || !s.Follow || s.Path != path {
+			return
+		}
+		for _, c := range s.Out {
+			if i := c.From.Index; i >= 0 && i < len(s.Schema) && !slices.Contains(names, s.Schema[i].Name) {
+				names = append(names, s.Schema[i].Name)
+			}
+		}
+	}
+	logical.Walk(plan.Input, visit)
+	for _, shared := range plan.Shared {
+		logical.Walk(shared.Input, visit)
+	}
+	return names
 }

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/connect"
-	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/planner/analyze"
@@ -22,7 +21,7 @@ import (
 )
 
 // An outbox stages the rows of a continuous query for a target that cannot be committed atomically
-// with the checkpoint, such as remote storage or rolling files.
+// with the checkpoint: remote storage or rolling files. Other such targets use a deliverer.
 //
 // Each epoch writes its rows to a file in the store, in the same commit as the checkpoint. When the
 // roll time or size is reached, a group of these files is delivered as one target file. The target
@@ -181,17 +180,12 @@ func (st *continuousQuery) haveRows(ctx context.Context, files []sdfs.FileInfo) 
 }
 
 // writeGroup copies the rows of a group to the target. It is idempotent: a retry writes the same
-// file or passes the same Delivery.
+// file.
 func (st *continuousQuery) writeGroup(ctx context.Context, group int64) error {
 	b := st.outbox
 	target := b.target
 	target.Options.Roll, target.Options.Mode = "", ""
-	if !registry.Lookup(target.Path).Files {
-		target.Options.Delivery = &connect.Delivery{Stream: b.state.ID, Sequence: group}
-		if !b.kept {
-			target.Options.Mode = "append"
-		}
-	} else if !b.kept {
+	if !b.kept {
 		target.Path += fmt.Sprintf("%s-%012d.%s",
 			b.state.ID, group, strings.Replace(target.Options.Format, "text", "txt", 1))
 	}
@@ -204,15 +198,17 @@ const lastDeliveryTime = 30 * time.Second
 // deliverAtEnd delivers all remaining rows of a query that has ended or was stopped. If delivery
 // fails, the rows stay in the outbox until the query is run again.
 func (st *continuousQuery) deliverAtEnd(ctx context.Context) error {
-	if st.outbox == nil {
+	if st.outbox == nil && st.deliverer == nil {
 		return nil
+	}
+	if err := st.flushOutbox(ctx); err != nil && ctx.Err() == nil { // no timeout applies unless the query is stopped
+		return err
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastDeliveryTime)
 	defer cancel()
-	err := st.deliver(ctx, time.Now(), true)
-	if err != nil {
+	if err := errors.Join(st.flushOutbox(ctx), st.deliver(ctx, time.Now(), true)); err != nil {
 		return fmt.Errorf("cannot deliver the last rows to %s; they remain in %s in the file store: %w",
-			secrets.Mask(st.outbox.target.Path), st.cfg.dir+outboxDir, err)
+			secrets.Mask(st.target.Path), st.cfg.dir+outboxDir, err)
 	}
 	if st.cfg.isTemporary {
 		return st.stored.removeAll(ctx)

@@ -25,33 +25,38 @@ type continuousQuery struct {
 	sources *Sources
 	host    Host
 	stream  *analyze.Stream
-	info    *incremental.Description // the stream's description, for the options in the epoch field
+	info    *incremental.Description // the stream's description under the options of the epoch
 	planned *incremental.Description // the description of the epoch that was planned last
 	h       Output
 	cfg     streamConfig
 
-	state        stateStore
-	stored       *storedState // non-nil if the state is in the store
-	keyed        keyedState
-	runs         *runSet
-	tables       *tableWatcher
-	rewrite      rewriteSchedule
-	clocks       []*eventClock
-	out          streamOutput
-	target       *logical.Target   // the INTO target, or nil
-	outbox       *outbox           // nil if the target commits atomically with each epoch
-	last         frontier          // frontier of the last epoch
-	altered      bool              // the query resumed from a checkpoint that was written for a different query text
-	epoch        incremental.Epoch // the last epoch
-	held         bool              // some groups are waiting for their windows to close
-	mustRun      bool              // an epoch is due even without new rows
-	hasRun       bool              // an epoch has committed since the query started or resumed
-	total        Counts
-	reported     reportedRowKinds
-	recent       RecentRows
-	lastNewRows  time.Time // when a source last had new rows, or the query started
-	failingSince time.Time // when epochs started failing with transient errors
-	laggingSince time.Time // when the query started lagging; zero if it is caught up
+	state     stateStore
+	stored    *storedState // non-nil if the state is in the store
+	keyed     keyedState
+	runs      *runSet
+	tables    *tableWatcher
+	rewrite   rewriteSchedule
+	clocks    []*eventClock
+	out       streamOutput
+	target    *logical.Target   // the INTO target, or nil
+	outbox    *outbox           // nil if the target commits atomically with each epoch
+	deliverer *deliverer        // replaces the outbox field if the target is not a file
+	last      frontier          // frontier of the last epoch
+	altered   bool              // the query resumed from a checkpoint that was written for a different query text
+	epoch     incremental.Epoch // the last epoch
+	held      bool              // some groups are waiting for their windows to close
+	mustRun   bool              // an epoch is due even without new rows
+	hasRun    bool              // an epoch has committed since the query started or resumed
+	total     Counts
+	reported  reportedRowKinds
+	recent    RecentRows
+	problems  problems      // as last reported
+	took      time.Duration // duration of the last epoch
+
+	lastProblemNotice time.Time
+	lastNewRows       time.Time // when a source last had new rows, or the query started
+	failingSince      time.Time // when epochs started failing with transient errors
+	laggingSince      time.Time // when the query started lagging; zero if it is caught up
 }
 
 // streamConfig holds the settings that differ between kinds of continuous queries.
@@ -148,7 +153,8 @@ func (st *continuousQuery) finishResult(ctx context.Context, err error, took tim
 		err = errors.Join(err, st.out.abort())
 	}
 	if st.rewrite.stale && st.cfg.report == nil {
-		st.h.Notice("the query stopped before it wrote its latest result, so the output lacks the most recent rows")
+		st.h.Notice("the query stopped before it wrote its latest result, so the most recent rows are missing " +
+			"from the output")
 	}
 	st.reportCounts()
 	return r, err
@@ -160,6 +166,9 @@ func (st *continuousQuery) close(ctx context.Context) error {
 	opener.Memory, opener.TempState, opener.StateCache = nil, nil, nil
 	if st.runs != nil {
 		st.runs.stopMerges()
+	}
+	if st.deliverer != nil {
+		st.deliverer.stop(ctx)
 	}
 	var err error
 	if st.stored != nil && !st.cfg.isStored {
@@ -185,6 +194,9 @@ const drainPause = 10 * time.Millisecond
 // runEpochs runs an epoch whenever there are new rows or windows to close.
 func (st *continuousQuery) runEpochs(ctx context.Context) error {
 	for {
+		if err := st.waitForOutbox(ctx); err != nil {
+			return err
+		}
 		began := st.env.Now()
 		draining := st.isDraining()
 		news, err := st.findNewRows(ctx)
@@ -197,6 +209,7 @@ func (st *continuousQuery) runEpochs(ctx context.Context) error {
 		if err := errors.Join(st.deliver(ctx, began, false), st.runs.removeGarbage(ctx, began)); err != nil {
 			return err
 		}
+		st.reportProblems()
 		if !news && draining {
 			if !st.drainSources() {
 				return st.runLastEpoch(ctx, began)
@@ -364,6 +377,7 @@ func (st *continuousQuery) waitForChange(outer context.Context, now time.Time) e
 	}
 	for _, until := range []func(time.Time) (time.Duration, bool){
 		st.outbox.untilDue, st.untilRefresh, st.runs.untilRemoval, st.untilIdleWatermarkMoves,
+		st.untilProblemCheck,
 	} {
 		if d, ok := until(now); ok {
 			defer time.AfterFunc(d, cancel).Stop()
@@ -411,7 +425,9 @@ func (st *continuousQuery) waitForChange(outer context.Context, now time.Time) e
 
 // status returns the job's current status.
 func (st *continuousQuery) status(now time.Time) Status {
-	s := Status{Counts: st.total, Recent: st.recent, State: st.state.size(), Took: now.Sub(st.epoch.Time)}
+	s := Status{Counts: st.total, Recent: st.recent, State: st.state.size(), Took: st.took}
+	st.problems = st.findProblems()
+	s.Warnings, s.WaitReason = st.problems.warnings, st.problems.waitReason
 	for _, path := range st.stream.Paths {
 		bytes, files := st.sources.follows[path].follower.Lag()
 		s.Lag, s.Files = s.Lag+bytes, s.Files+files

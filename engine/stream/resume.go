@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/connect/connector"
+	"github.com/rainsql/rainsql/engine/tails"
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/planner/incremental"
 )
@@ -55,7 +56,7 @@ func (st *continuousQuery) resume(ctx context.Context, f *frontier) error {
 func (st *continuousQuery) useSavedColumns(f *frontier) (changed bool) {
 	same := f.isFromQuery(st.env.Text)
 	for path, fl := range st.sources.follows {
-		columns := f.Columns[path]
+		columns := f.Columns[tails.SavedPath(path)]
 		if columns == nil {
 			continue
 		}
@@ -145,8 +146,8 @@ func (st *continuousQuery) checkKeptColumns(ctx context.Context, g *dag.Graph) e
 			same := src.Schema().WithTimestamps().Equal(scan.Stored.WithTimestamps())
 			if _ = src.Close(); !same {
 				return cannotResumeError(
-					errors.New("the query uses different aggregates, and the checkpoint has only the aggregates of " +
-						"the earlier result"))
+					errors.New("the edited query uses different aggregates, but the checkpoint contains only " +
+						"those of the original query"))
 			}
 		}
 	}

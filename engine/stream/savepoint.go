@@ -58,6 +58,9 @@ func CopyCheckpoint(ctx context.Context, store *sdfs.Store, from, to string) (ep
 	if f.Outbox != nil { // a restored job must not overwrite the files that the original has delivered
 		f.Outbox.ID = newOutboxID()
 	}
+	if f.Delivery != nil { // the target has recorded the later epochs of the original job
+		f.Delivery.Stream, f.Delivery.ReplacesFirst = newStreamID(), false
+	}
 	text, err := json.Marshal(f)
 	if err != nil {
 		return 0, err

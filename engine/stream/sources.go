@@ -10,6 +10,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/connector"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/engine/tails"
 	"github.com/rainsql/rainsql/planner/analyze"
@@ -30,6 +31,7 @@ type Sources struct {
 // followedPath is a path that a statement follows.
 type followedPath struct {
 	connector connector.Followable
+	asked     string               // identifies the options in the query
 	table     connector.Table      // the table as first described; its columns never change
 	follower  connector.Follower   // nil unless the statement is running
 	splits    []connect.TableSplit // splits of the current epoch
@@ -42,7 +44,14 @@ func NewSources(opener *places.SessionOpener) *Sources {
 
 // Describe returns a followed table. Its columns stay the same until Forget is called.
 func (s *Sources) Describe(ctx context.Context, path string, o connect.Options) (*connector.Table, error) {
+	asked := places.SourceKey(path, o)
 	if fl := s.follows[path]; fl != nil {
+		if fl.asked != asked && !registry.Lookup(path).Files {
+			return nil, &connect.Error{
+				File: path, Msg: "is followed twice with different options",
+				Hint: "use the same options, or follow it once in a LET and use that name twice",
+			}
+		}
 		t := fl.table
 		t.Notices = nil
 		return &t, nil
@@ -58,7 +67,8 @@ func (s *Sources) Describe(ctx context.Context, path string, o connect.Options) 
 	var t *connector.Table
 	if d, ok := c.(connector.StreamDescriber); ok {
 		earlier := connector.Resumed{
-			Columns: s.resumed.Columns[path], Reading: s.resumed.Reading[path], Edited: s.edited,
+			Columns: s.resumed.Columns[tails.SavedPath(path)],
+			Reading: s.resumed.Reading[path], Edited: s.edited,
 		}
 		t, err = d.DescribeStream(ctx, path, o, earlier)
 	} else {
@@ -68,7 +78,8 @@ func (s *Sources) Describe(ctx context.Context, path string, o connect.Options) 
 		return nil, err
 	}
 	t.Options.FixedColumns, t.Options.Splits, t.Size, t.Figures, t.HasNoRows = true, nil, -1, nil, false
-	s.follows[path], s.readOnce = &followedPath{connector: followable, table: *t}, s.readOnce || t.ReadOnce
+	s.follows[path], s.readOnce = &followedPath{connector: followable, table: *t, asked: asked},
+		s.readOnce || t.ReadOnce
 	return t, nil
 }
 
@@ -91,6 +102,16 @@ func (s *Sources) newRows(scan *logical.Scan) *logical.Scan {
 // FollowsAsStream reports whether the checkpoint from which the statement resumes treats a path as
 // a stream of new rows.
 func (s *Sources) FollowsAsStream(path string) bool { return s.resumed.Columns[path] != nil }
+
+// skipWording returns the words that follow the number of skipped rows in a notice.
+func (s *Sources) skipWording() string {
+	for _, fl := range s.follows {
+		if fl.table.Options.KeepsRejects {
+			return "rejected"
+		}
+	}
+	return "skipped (on_error = 'skip')"
+}
 
 // Has reports whether a path has been described since the last Forget.
 func (s *Sources) Has(path string) bool { return s.follows[path] != nil }
@@ -162,7 +183,7 @@ func (s *Sources) CheckReplacement(
 	}
 	env.AllowStateLoss = true
 	if r, lenient := f.resumeStates(info, env, stored.names()); lenient == nil {
-		remedy += "\nAlternatively, write ALLOW STATE LOSS before AS, which has these effects:\n  " +
+		remedy += "\nAlternatively, add ALLOW STATE LOSS before the AS keyword, which has these effects:\n  " +
 			strings.Join(r.losses, "\n  ")
 	}
 	return false, nil, fmt.Errorf("job %s cannot resume with the new query: %w; to start over, %s", m.Name, err, remedy)

@@ -211,17 +211,11 @@ func (k *storedState) remove(ctx context.Context, paths []string) error {
 	if err != nil {
 		return err
 	}
-	for some := range slices.Chunk(paths, sdfs.MaxRemove) {
-		err := open.Remove(ctx, some...)
-		if errors.Is(err, sdfs.ErrNotFound) && len(some) > 1 { // another driver has already removed some of the files
-			err = errors.Join(k.remove(ctx, some[:len(some)/2]), k.remove(ctx, some[len(some)/2:]))
-		}
-		if err != nil && !errors.Is(err, sdfs.ErrNotFound) {
-			return places.ExplainError(err, some[0])
-		}
-		for _, path := range some {
-			delete(k.infos, path)
-		}
+	if err := removeFiles(ctx, open, paths); err != nil {
+		return err
+	}
+	for _, path := range paths {
+		delete(k.infos, path)
 	}
 	return nil
 }

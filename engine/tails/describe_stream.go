@@ -108,8 +108,9 @@ func (f *Files) tableFromFirstRows(
 			t.Notices = places.SourceNotices(p, path, src)
 		}
 		if untyped != nil {
-			t.Notices = append(t.Notices, path+" has no rows yet, so its columns are read as STRING and compared "+
-				"as text; declare their types with (columns = (name TYPE, …))")
+			t.Notices = append(t.Notices, path+" has no rows yet, so its column types are unknown; a job waits for "+
+				"the first row, and other statements read the columns as STRING; "+
+				"declare the types with (columns = (name TYPE, …))")
 		}
 		return t, src.Close()
 	}

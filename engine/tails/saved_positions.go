@@ -37,7 +37,17 @@ func (s *SavedPositions) section(path string) *map[string]connector.Position {
 }
 
 // Position returns the position of a path, or nil.
-func (s *SavedPositions) Position(path string) connector.Position { return (*s.section(path))[path] }
+func (s *SavedPositions) Position(path string) connector.Position {
+	return (*s.section(path))[SavedPath(path)]
+}
+
+// SavedPath returns the form of a path that a checkpoint stores, which has no password.
+func SavedPath(path string) string {
+	if registry.Lookup(path).Files {
+		return path
+	}
+	return secrets.Mask(path)
+}
 
 // SetPosition records the position of a path, unless the position is nil.
 func (s *SavedPositions) SetPosition(path string, p connector.Position) {
@@ -45,7 +55,7 @@ func (s *SavedPositions) SetPosition(path string, p connector.Position) {
 		if *section == nil {
 			*section = map[string]connector.Position{}
 		}
-		(*section)[path] = p
+		(*section)[SavedPath(path)] = p
 	}
 }
 

@@ -119,7 +119,7 @@ func (r *execution) newWindow(st *dag.Stage, at int, s *dag.Window) op.Operator 
 	if !ok {
 		return w
 	}
-	for _, e := range conjuncts(f.Cond.Expr) {
+	for _, e := range dag.Conjuncts(f.Cond.Expr) {
 		if column, most := upperLimitOf(e); column != nil {
 			return operators.KeepFirstRows(w, operators.FirstRowsSpec{
 				By: s.Partition, Keys: s.Order, Most: most, Added: next.columnOf(column),
@@ -137,13 +137,13 @@ func upperLimitOf(e expr.Expr) (column *expr.Column, limit int64) {
 	if !ok || len(c.Args) != 2 {
 		return nil, 0
 	}
-	how, ok := comparisons[c.Fn]
+	how, ok := dag.ComparisonOf(c.Fn)
 	if !ok {
 		return nil, 0
 	}
 	left, right := c.Args[0], c.Args[1]
 	if _, ok := left.(*expr.Literal); ok {
-		how, left, right = mirroredComparisons[how], right, left
+		how, left, right = dag.Mirrored(how), right, left
 	}
 	column, isColumn := left.(*expr.Column)
 	lit, isLiteral := right.(*expr.Literal)

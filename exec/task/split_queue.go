@@ -18,6 +18,7 @@ type splitQueue struct {
 	kept     bool // the source is stream state, so its rows do not count as read
 	source   connect.Source
 	scan     connect.Scan
+	columns  []connect.Column // scan.Columns, followed by any columns of REJECTS INTO
 	splits   []connect.Split
 	assigner Splits
 
@@ -65,10 +66,10 @@ func newSplitQueue(
 		return nil, errors.Join(err, src.Close())
 	}
 	q := &splitQueue{
-		turn: make(chan struct{}, 1), source: src, kept: s.Kept, splits: splits,
+		turn: make(chan struct{}, 1), source: src, kept: s.Kept, splits: splits, columns: s.Columns,
 		scan: connect.Scan{
-			Columns: s.Columns, All: s.All, Where: append(readerConditions(s), conditions...),
-			OneOf: readerAlternatives(s), Alloc: mem,
+			Columns: withoutRejectColumns(s.Columns), All: s.All, Where: append(s.Conditions(), conditions...),
+			OneOf: s.Alternatives(), Alloc: mem,
 		},
 	}
 	q.scan.BatchRows = scanBatchRows(s)
@@ -116,11 +117,24 @@ func (q *splitQueue) openNextSplit(ctx context.Context) (connect.Reader, int, er
 			return nil, 0, context.Cause(ctx)
 		}
 	}
-	r, err := q.source.Open(ctx, q.splits[next.split], q.scan)
+	r, err := q.openSplit(ctx, q.splits[next.split])
 	if err != nil && q.counter != nil {
 		q.scan.Counts.Withdraw(next.split) // remote readers may be waiting for this split's counts
 	}
 	return r, next.split, err
+}
+
+func (q *splitQueue) openSplit(ctx context.Context, split connect.Split) (connect.Reader, error) {
+	if len(q.columns) == len(q.scan.Columns) {
+		return q.source.Open(ctx, split, q.scan)
+	}
+	r := &rejectReader{scan: q.scan, columns: q.columns, stored: q.source.Schema()}
+	r.scan.Reject = r.add
+	var err error
+	if r.Reader, err = q.source.Open(ctx, split, r.scan); err != nil {
+		return nil, err
+	}
+	return r, nil
 }
 
 // claimNextSplit returns the next split, or one with index -1 if none remain. The caller must hold

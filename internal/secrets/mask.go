@@ -15,6 +15,11 @@ var (
 	addressPattern = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`[a-zA-Z][a-zA-Z0-9+.-]*://[^\s'"]*`)
 	})
+	passwordPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[^:/?#\[]*:(.*)@`) })
+	hostAndPort     = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[^:/?#]*:\d+/[^/?@]*[/?]`) })
+	passwordOption  = sync.OnceValue(func() *regexp.Regexp {
+		return regexp.MustCompile(`(?i)(?:[?&]|\\u0026)[^=&]*(?:password|jaas)[^=&]*=[^&\\]*`)
+	})
 	secretOption = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?i)((?:[?&]|\\u0026)[^=&#]*(?:sig|token|key|secret|pass|pwd|auth|credential|code|session|jwt)[^=&#]*=)([^&#\\]*)`)
 	})
@@ -31,6 +36,9 @@ func Mask(text string) string {
 
 func maskAddress(address string) string {
 	scheme, rest, _ := strings.Cut(address, "://")
+	if s := strings.ToLower(scheme); s == "kafka" || s == "postgres" || s == "postgresql" {
+		return scheme + "://" + maskLogin(rest)
+	}
 	host, tail := rest, ""
 	if i := strings.IndexAny(rest, "/?#"); i >= 0 {
 		host, tail = rest[:i], rest[i:]
@@ -47,6 +55,18 @@ func maskAddress(address string) string {
 		return option[:i] + stars(option[i:])
 	})
 	return scheme + "://" + host + tail
+}
+
+// maskLogin masks the URL of a broker or database, without its scheme. The only secret in such a
+// URL is a password, which users often paste without percent-encoding it.
+func maskLogin(rest string) string {
+	if m := passwordPattern().FindStringSubmatchIndex(rest); m != nil && !hostAndPort().MatchString(rest) {
+		rest = rest[:m[2]] + stars(rest[m[2]:m[3]]) + rest[m[3]:]
+	}
+	return passwordOption().ReplaceAllStringFunc(rest, func(option string) string {
+		i := strings.IndexByte(option, '=') + 1
+		return option[:i] + stars(option[i:])
+	})
 }
 
 func stars(secret string) string { return strings.Repeat("*", len(secret)) }

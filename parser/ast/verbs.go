@@ -27,9 +27,17 @@ type Source struct {
 	Ordinality bool       `parser:"@( (?= 'WITH' 'ORDINALITY' ) 'WITH' 'ORDINALITY' )? )"`
 	Follow     bool       `parser:"( @FOLLOW"`
 	FromEnd    bool       `parser:"@( FROM END )? )?"`
+	Rejects    *Rejects   `parser:"@@?"`
 	Event      *EventTime `parser:"@@?"`
+	Trailing   *Rejects   `parser:"@@?"` // the clause after EVENT TIME; moved to Rejects unless it is a duplicate
 	Alias      *Name      `parser:"( AS @@"`
 	Columns    []*Name    `parser:"( '(' @@ ( ',' @@ )* ')' )? )?"`
+}
+
+// Rejects is the clause REJECTS INTO sink.
+type Rejects struct {
+	Span
+	Sink *Sink `parser:"(?= 'REJECTS' 'INTO' ) 'REJECTS' 'INTO' @@"`
 }
 
 // Text is a path or other string argument, written as a literal or a $parameter.

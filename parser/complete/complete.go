@@ -69,6 +69,7 @@ type Expected struct {
 	Arguments []string   // parameters of the function being defined
 	Option    string     // lowercase name of the option being set, or the constant DatePart or Zone
 	Use       Use        // the construct that the option belongs to
+	Path      string     // the literal path that the option follows, if any
 	Params    []string   // $names used elsewhere in the text
 	Statement int        // start offset of the statement at the cursor
 }

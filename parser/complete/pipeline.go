@@ -225,8 +225,10 @@ func (w *walker) source(own *Pipeline) {
 		}
 	}
 	soFar()
+	w.rejects()
 	if w.acceptWord("EVENT") != "" {
 		w.eventTime(own)
+		w.rejects()
 	}
 	if own == nil { // after FROM, AS is already offered as a verb
 		w.offer("AS")
@@ -235,6 +237,14 @@ func (w *walker) source(own *Pipeline) {
 		w.name(0)
 	} else {
 		w.bareAlias()
+	}
+}
+
+// rejects reads an optional REJECTS INTO clause.
+func (w *walker) rejects() {
+	if wordOf(w.peek(1)) == "INTO" && w.acceptWord("REJECTS") != "" {
+		w.expectWord("INTO")
+		w.sink()
 	}
 }
 

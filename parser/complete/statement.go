@@ -111,6 +111,9 @@ func (w *walker) job() {
 // that source's pipeline. Otherwise it is nil.
 func (w *walker) options(use Use, own *Pipeline) {
 	before := w.peek(0).Pos.Offset
+	if w.want.Path = ""; w.peek(-1).Type == lex.String {
+		w.want.Path = strings.Trim(w.peek(-1).Value, "'")
+	}
 	w.inParens(func() {
 		first := isOp(w.peek(-1), "(")
 		if own != nil && strings.EqualFold(w.peek(0).Value, "columns") {

@@ -1,6 +1,8 @@
 package format
 
 import (
+	"maps"
+	"slices"
 	"sort"
 	"strings"
 
@@ -245,8 +247,17 @@ func (b *builder) source(s *ast.Source) *doc {
 	if s.FromEnd {
 		kids = append(kids, text(" FROM END"))
 	}
+	clauses := map[int]*doc{} // by offset, because they can be written in either order
+	for _, r := range []*ast.Rejects{s.Rejects, s.Trailing} {
+		if r != nil {
+			clauses[r.Pos.Offset] = cat(text("REJECTS INTO "), b.sink(r.Sink))
+		}
+	}
 	if e := s.Event; e != nil {
-		kids = append(kids, nest(lineBreak(e.Pos.Offset), b.eventTime(e)))
+		clauses[e.Pos.Offset] = b.eventTime(e)
+	}
+	for _, offset := range slices.Sorted(maps.Keys(clauses)) {
+		kids = append(kids, nest(lineBreak(offset), clauses[offset]))
 	}
 	if s.Alias != nil {
 		kids = append(kids, text(" AS "+name(s.Alias)+columnNames(s.Columns)))

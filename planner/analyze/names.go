@@ -137,5 +137,13 @@ func SourceOptions() []string { return slices.Clone(optionNames[forSource]) }
 // SinkOptions returns the names of the options that INTO accepts.
 func SinkOptions() []string { return slices.Clone(optionNames[forSink]) }
 
+// OptionsOf returns the names of the options for a source or sink with the given path.
+func OptionsOf(path string, isSink bool) []string {
+	if isSink {
+		return slices.Clone(acceptedOptions(path, forSink))
+	}
+	return slices.Clone(acceptedOptions(path, forSource))
+}
+
 // ProgramOptions returns the names of the options that an external program accepts.
 func ProgramOptions() []string { return slices.Clone(optionNames[forProgram]) }

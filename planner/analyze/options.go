@@ -43,10 +43,14 @@ var optionNames = map[optionTarget][]string{
 
 // acceptedOptions returns the names of the options that are valid for path.
 func acceptedOptions(path string, use optionTarget) []string {
-	if d := registry.Lookup(path); !d.Files {
-		return d.Options
+	switch d := registry.Lookup(path); {
+	case d.Files:
+		return optionNames[use]
+	case use == forSink:
+		return d.SinkOptions
+	default:
+		return d.SourceOptions
 	}
-	return optionNames[use]
 }
 
 // bindOptions binds the options of a source or sink.

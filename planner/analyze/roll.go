@@ -49,7 +49,14 @@ func (a *Analyzer) bindRoll(t *boundTable, s *ast.Sink, where string, path *stri
 		}
 		return false
 	}
-	if len(o.Key) > 0 && target.Files && (o.Roll != "" || !target.Appendable) {
+	if !target.Files {
+		if where != "INTO" {
+			a.errorf(s.Path, "write to a file in the store, and follow that file with a second job",
+				"in a continuous query, only INTO can write to '%s', not %s", secrets.Mask(*path), where)
+		}
+		return where == "INTO"
+	}
+	if len(o.Key) > 0 && (o.Roll != "" || !target.Appendable) {
 		a.errorf(s.Options, "upsert into a file on disk or in the file store, without the roll option",
 			"a continuous query cannot upsert into remote storage or rolling files")
 		return false
@@ -65,7 +72,7 @@ func (a *Analyzer) bindRoll(t *boundTable, s *ast.Sink, where string, path *stri
 	if o.Roll == "" {
 		o.Roll = defaultRoll
 	}
-	if !target.Files || !strings.HasSuffix(*path, "/") {
+	if !strings.HasSuffix(*path, "/") {
 		return true
 	}
 	for _, name := range o.PartitionBy {
@@ -83,7 +90,7 @@ func (a *Analyzer) bindRoll(t *boundTable, s *ast.Sink, where string, path *stri
 // result is written to a directory. It returns false after an error.
 func (a *Analyzer) checkRolledTarget(s *ast.Sink, t incremental.Target) bool {
 	switch isDir := strings.HasSuffix(t.Path, "/"); {
-	case !registry.Lookup(t.Path).Files || t.Updating != isDir:
+	case t.Updating != isDir:
 		return true
 	case isDir:
 		a.errorf(s.Path, "add a file name such as totals.parquet, or write its changes with EMIT CHANGES",

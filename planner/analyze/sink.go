@@ -63,9 +63,12 @@ func (a *Analyzer) bindSink(t *boundTable, s *ast.Sink, where string) (logical.T
 	}
 	switch deletes := findOption(s.Options, "delete") != nil; {
 	case len(o.Key) > 0 && where != "INTO":
-		a.errorf(s.Options, "end the query with INTO", "the key option is not supported with TEE INTO")
+		a.errorf(s.Options, "end the query with INTO", "the key option is not supported with %s", where)
 		return logical.Target{}, false
-	case len(o.Key) > 0 && !deletes && registry.Lookup(p).Keyed: // the connector performs the upsert itself
+	case len(o.Key) > 0 && registry.Lookup(p).Keyed:
+		if !a.bindKeyedTarget(t, s.Options, &o) {
+			return logical.Target{}, false
+		}
 	case len(o.Key) > 0:
 		before := len(a.diags.List)
 		if a.bindKeyedLoad(t, s, p, &o); len(a.diags.List) > before {
@@ -117,6 +120,9 @@ func (a *Analyzer) checkStreamTarget(t incremental.Target) bool {
 		return true
 	}
 	o := t.Options
+	if !registry.Lookup(t.Path).Files {
+		return a.checkConnectorTarget(sink.at, t)
+	}
 	if o.Roll != "" && !a.checkRolledTarget(sink.at, t) {
 		return false
 	}

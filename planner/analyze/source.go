@@ -1,6 +1,7 @@
 package analyze
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -96,6 +97,12 @@ func (a *Analyzer) bindSourceRows(s *ast.Source) *boundTable {
 	default:
 		t = a.bindNamedSource(s)
 	}
+	if s.Trailing != nil {
+		a.errorf(s.Trailing, "", "REJECTS INTO is specified more than once")
+	} else if s.Rejects != nil && s.Path == nil && s.Stdin == nil {
+		a.errorf(s.Rejects, "put it directly after the path, inside the subquery or LET",
+			"REJECTS INTO only applies to paths and URLs")
+	}
 	if s.Ordinality && s.Call == nil {
 		a.errorf(s, "",
 			"WITH ORDINALITY only applies to functions; use row_number() OVER () to number the rows of a table")
@@ -132,7 +139,9 @@ func (a *Analyzer) bindFile(s *ast.Source) *boundTable {
 	}
 	if local, ok := registry.LocalFallback(p); ok && !s.Follow && !a.readsWrittenFiles(p) {
 		read := o
-		read.Key = nil
+		if read.Key = nil; !a.enableRejects(s, &read) {
+			return unknownTable()
+		}
 		switch _, err := a.catalog.Table(a.ctx, p, read); {
 		case errors.Is(err, fs.ErrNotExist) && a.existsInCurrentDirectory(local, read):
 			p = local
@@ -193,10 +202,11 @@ func (a *Analyzer) bindFiles(s *ast.Source, at ast.Node, p string, o connect.Opt
 		a.defers = true
 		return unknownTable()
 	}
+	if !a.enableRejects(s, &o) {
+		return unknownTable()
+	}
 	key := o.Key
-	if !registry.Lookup(p).Files {
-		key = nil // the connector defines its own options
-	} else {
+	if registry.Lookup(p).Files { // other connectors need the key to interpret deletions
 		o.Key = nil
 	}
 	look, isTable := a.catalog.Table, a.followsTable(s, p, o)
@@ -215,6 +225,7 @@ func (a *Analyzer) bindFiles(s *ast.Source, at ast.Node, p string, o connect.Opt
 	name := path.Base(connect.FileName(p))
 	sc := &scope{source: name, other: found.OtherDelimiter()}
 	stem, _, _ := strings.Cut(name, ".")
+	stem = cmp.Or(found.Name, stem)
 	add := func(f types.Field, from connect.Column, hidden bool) {
 		col := a.newColumn(f.Name, f.Type)
 		scan.Out = append(scan.Out, logical.ScanColumn{Column: col, From: from})
@@ -224,8 +235,9 @@ func (a *Analyzer) bindFiles(s *ast.Source, at ast.Node, p string, o connect.Opt
 		}
 	}
 	for i, f := range append(slices.Clone(found.Schema), a.assumed[p]...) {
-		add(f, connect.Column{Index: i}, false)
+		add(f, connect.Column{Index: i}, slices.Contains(found.Hidden, f.Name))
 	}
+	visible, _ := sc.columns()
 	var file logical.Column
 	for _, f := range connect.Pseudos() {
 		add(f, connect.Column{Index: -1, Pseudo: connect.Pseudo(f.Name)}, true)
@@ -235,7 +247,7 @@ func (a *Analyzer) bindFiles(s *ast.Source, at ast.Node, p string, o connect.Opt
 	}
 	sc.all = []*logical.Scan{scan}
 	t := &boundTable{node: scan, scope: sc}
-	if found.HasNoRows {
+	if found.HasNoRows && s.Rejects == nil {
 		sc.emptySources = []*emptySource{{p, file.ID}}
 		t.node = &logical.Empty{Out: scan.Columns()}
 	}
@@ -245,9 +257,17 @@ func (a *Analyzer) bindFiles(s *ast.Source, at ast.Node, p string, o connect.Opt
 	if scan.Follow {
 		a.followStream(t, s, p, file)
 	}
-	if registry.Lookup(p).Files {
-		a.bindSourceKey(t, s.Options, key)
+	if s.Rejects != nil && !a.bindRejects(t, scan, s.Rejects.Sink, visible, isTable) {
+		return unknownTable()
 	}
+	if found.IsChangelog {
+		a.followChangelog(t, s, p, found.Deleted)
+		return t
+	}
+	if len(found.Key) > 0 {
+		key = found.Key
+	}
+	a.bindSourceKey(t, s, key, found.Deleted)
 	if isTable {
 		a.followTable(t, s, p)
 	}

@@ -1,6 +1,7 @@
 package analyze
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"slices"
@@ -90,9 +91,24 @@ func (a *Analyzer) followTable(t *boundTable, s *ast.Source, p string) {
 	}
 }
 
+// followChangelog turns a followed scan, whose rows are insertions and deletions, into a table.
+func (a *Analyzer) followChangelog(t *boundTable, s *ast.Source, p, flag string) {
+	deleted := t.scope.hiddenColumn(flag)
+	t.node = &logical.FollowTable{Input: t.node, Path: p, FromEnd: s.FromEnd, Deleted: &deleted}
+	t.scope.entries = slices.DeleteFunc(t.scope.entries, func(e scopeEntry) bool { return e.col.ID == deleted.ID })
+	t.scope.index, t.flow = nil, streamFlow{kind: sourceRows}
+}
+
+// hiddenColumn returns a hidden column that is known to exist.
+func (s *scope) hiddenColumn(name string) logical.Column {
+	return s.entries[slices.IndexFunc(s.entries, func(e scopeEntry) bool { return e.hidden && e.name == name })].col
+}
+
 // bindSourceKey applies the key and delete options of a source. Each row replaces the earlier row
-// with the same key, or removes it if the delete condition is true.
-func (a *Analyzer) bindSourceKey(t *boundTable, o *ast.Options, key []string) {
+// with the same key, or removes it if the delete condition is true. The deleted argument names a
+// hidden column that also marks deletions, or is empty.
+func (a *Analyzer) bindSourceKey(t *boundTable, s *ast.Source, key []string, deleted string) {
+	o := cmp.Or(s.Options, &ast.Options{Span: s.Span})
 	deletes := findOption(o, "delete")
 	if len(key) == 0 {
 		if deletes != nil {
@@ -107,6 +123,9 @@ func (a *Analyzer) bindSourceKey(t *boundTable, o *ast.Options, key []string) {
 		return
 	}
 	a.keepLastRows(t, cols)
+	if deleted != "" {
+		t.node = &logical.Filter{Input: t.node, Cond: not(t.scope.hiddenColumn(deleted).Ref())}
+	}
 	if deletes != nil {
 		a.dropRowsWhere(t, deletes)
 	}

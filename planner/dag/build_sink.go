@@ -5,6 +5,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/registry"
+	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -37,8 +38,15 @@ func (b *builder) buildTee(n *logical.Tee) *stageOutput {
 		}
 	}
 	to := b.addEdge(s, b.newStage(tasks), edge)
+	if n.Divert != nil {
+		to.addOperator(&Filter{Cond: b.bindColumns(to, expr.MustCall("is_not_null", n.Divert.Ref()))})
+	}
 	to.addOperator(b.newSink(to, &n.Target, how, n.Cols, n.Schema()))
-	return b.addExchange(s, s.stage.Tasks, Edge{Kind: Forward})
+	rest := b.addExchange(s, s.stage.Tasks, Edge{Kind: Forward})
+	if n.Divert != nil {
+		rest.addOperator(&Filter{Cond: b.bindColumns(rest, expr.MustCall("is_null", n.Divert.Ref()))})
+	}
+	return rest
 }
 
 func (b *builder) newSink(

@@ -1,10 +1,13 @@
 package dag
 
 import (
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 )
@@ -29,7 +32,10 @@ func (s *Scan) check(_ *graphChecker, _ []types.Type) ([]types.Type, error) {
 	if len(s.Names) != len(s.Columns) {
 		return nil, fmt.Errorf("got %d names for %d columns", len(s.Names), len(s.Columns))
 	}
-	pseudo := connect.Pseudos()
+	pseudo := append(connect.Pseudos(), connect.RejectPseudos()...)
+	if err := s.checkRejectColumns(); err != nil {
+		return nil, err
+	}
 	for _, col := range s.Columns {
 		t, stored := col.TypeIn(s.Stored)
 		switch i, known, _ := pseudo.Index(string(col.Pseudo)); {
@@ -47,6 +53,18 @@ func (s *Scan) check(_ *graphChecker, _ []types.Type) ([]types.Type, error) {
 	return out, nil
 }
 
+// checkRejectColumns checks that the columns of REJECTS INTO are either absent or last.
+func (s *Scan) checkRejectColumns() error {
+	at := slices.IndexFunc(s.Columns, func(c connect.Column) bool {
+		return c.Pseudo == connect.PseudoRejectedText || c.Pseudo == connect.PseudoRejectedReason
+	})
+	if at >= 0 && (len(s.Columns) != at+2 || s.Columns[at].Pseudo != connect.PseudoRejectedText ||
+		s.Columns[at+1].Pseudo != connect.PseudoRejectedReason) {
+		return errors.New("the columns for rejected rows must be the last two columns of a scan")
+	}
+	return nil
+}
+
 func (s *Scan) describe(inputNames) string {
 	cols := make([]string, len(s.Names))
 	for i, name := range s.Names {
@@ -55,6 +73,10 @@ func (s *Scan) describe(inputNames) string {
 	text := fmt.Sprintf("scan '%s' (%s) [%s]", s.Path, s.Options.Format, strings.Join(cols, ", "))
 	if s.Filter != nil {
 		text += " where " + expr.String(s.Filter.Expr)
+	}
+	if explain := registry.Lookup(s.Path).ExplainScan; explain != nil {
+		scan := connect.Scan{Columns: s.Columns, Where: s.Conditions(), OneOf: s.Alternatives()}
+		text += "; " + explain(s.Options, s.Stored, scan)
 	}
 	return text
 }

@@ -134,6 +134,9 @@ func (c *converter) once(r relation) relation {
 }
 
 func (c *converter) convertFollowTable(n *logical.FollowTable, d demand) relation {
+	if n.Deleted != nil {
+		return c.convertChangelog(n, d)
+	}
 	rows := c.convert(n.Input, demand{})
 	insertsOnly := d.appends || n.FromEnd
 	r := c.diff(rows, !insertsOnly)

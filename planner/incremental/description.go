@@ -37,6 +37,9 @@ type Description struct {
 	EmitsChanges bool
 	// DeletesFrom is the path of the target of an upsert that can delete rows, or "".
 	DeletesFrom string
+	// InsertionsOnly lists the changelogs that are read without a copy of their table, by path.
+	// Reading such a table again would duplicate rows.
+	InsertionsOnly []string
 	// CannotRebuild explains why the derived states cannot be rebuilt. It is "" if they can be.
 	CannotRebuild string
 }

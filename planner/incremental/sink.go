@@ -85,6 +85,8 @@ func (c *converter) insertedRows(r relation) logical.Node {
 // write configures the given sink to write r to a target.
 func (c *converter) write(out *logical.Sink, r relation, t logical.Target) {
 	switch {
+	case t.IsKeyed():
+		c.writeKeyed(out, r, t)
 	case r.upsert:
 		out.Input, out.Target = r.node, &t
 		c.info.Targets = append(c.info.Targets, Target{Target: t, Updating: true})
@@ -94,7 +96,7 @@ func (c *converter) write(out *logical.Sink, r relation, t logical.Target) {
 	case !r.updating:
 		out.Input, out.Target = r.node, c.addTarget(t, false, "append")
 	case r.stream && r.weight == nil && r.order == nil && t.Options.CanBeWrittenInPieces() &&
-		t.Options.Roll == "" && !onlyAppends(&t): // the result only grows
+		!t.NeedsOutbox() && !onlyAppends(&t): // the result only grows
 		out.Input, out.Target = r.node, c.addTarget(t, true, "append")
 	default:
 		mode := t.Options.Mode
@@ -159,6 +161,9 @@ func (c *converter) storeView(out *logical.Sink, r relation) {
 }
 
 func (c *converter) convertTee(n *logical.Tee, d demand) relation {
+	if n.Divert != nil {
+		return c.convertRejects(n, d)
+	}
 	d.order, d.counted, d.appends = true, false, d.appends || onlyAppends(&n.Target)
 	r := c.convert(n.Input, d)
 	if !r.updating {
@@ -171,6 +176,16 @@ func (c *converter) convertTee(n *logical.Tee, d demand) relation {
 	c.write(side, c.readAll(source).project(passed(distinctColumns(n.Cols))), n.Target)
 	c.beside = append(c.beside, side)
 	return c.readAll(source)
+}
+
+// convertRejects converts REJECTS INTO. Rejected rows are counted as skipped, so the rows that were
+// read are counted after this node rather than by the scan below it.
+func (c *converter) convertRejects(n *logical.Tee, d demand) relation {
+	byEventTime := d.counted
+	d.order, d.counted = true, true
+	r, tee := c.convert(n.Input, d), *n
+	tee.Input, tee.Target = r.node, *c.addTarget(n.Target, false, "append")
+	return c.countRead(r.with(&tee), byEventTime)
 }
 
 // convertChanges turns the changes of a relation into an append-only stream.

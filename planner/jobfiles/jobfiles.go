@@ -10,6 +10,7 @@ import (
 
 	"github.com/alecthomas/participle/v2/lexer"
 
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/parser/ast"
@@ -20,8 +21,9 @@ import (
 // Files lists the paths that a job uses.
 type Files struct {
 	Follows  []string // paths that are followed as streams, which may be globs
-	Writes   []string // targets of INTO, TEE INTO and LATE INTO; directories end in "/"
+	Writes   []string // targets of INTO, TEE INTO, LATE INTO and REJECTS INTO; directories end in "/"
 	Replaces []string // subset of Writes that every epoch rewrites (updating results)
+	Connects []string // URLs of sources and targets that are not files
 
 	RunsProgram bool // the query uses TRANSFORM USING EXEC
 }
@@ -107,12 +109,18 @@ func (r *fileCollector) source(s *ast.Source) rowFlow {
 	case s == nil:
 		return of
 	case s.Path != nil:
+		if path := r.path(s.Path); path != "" && !registry.Lookup(path).Files {
+			r.files.Connects = append(r.files.Connects, path)
+		}
 		if path := r.path(s.Path); s.Follow && path != "" {
 			of.follows = true
 			if of.kept = r.followsTable(path, s.Options); !of.kept {
 				r.files.Follows = append(r.files.Follows, path)
 			}
 			of.kept = of.kept || r.option(s.Options, "key") != nil
+		}
+		if s.Rejects != nil {
+			r.addSink(s.Rejects.Sink, false)
 		}
 	case s.Sub != nil:
 		of = r.pipeline(s.Sub)
@@ -251,7 +259,6 @@ func keysOfSelect(v *ast.Select) (keys []*ast.Item, grouped bool) {
 	return nil, grouped || v.Having != nil
 }
 
-// isWindowKey reports whether k is a call of tumble, hop or cumulate.
 // isWindowKey reports whether a key is a window that closes.
 func (now rowFlow) isWindowKey(k *ast.Item) bool {
 	c, ok := k.Expr.(*ast.Call)
@@ -286,6 +293,10 @@ func (now rowFlow) windowColumnsKept(items []*ast.Item) (names []string) {
 // uses append mode.
 func (r *fileCollector) addSink(s *ast.Sink, kept bool) {
 	path := r.path(s.Path)
+	if path != "" && !registry.Lookup(path).Files { // several jobs can write to a topic or a database table
+		r.files.Connects = append(r.files.Connects, path)
+		return
+	}
 	if path == "" || slices.Contains(r.files.Writes, path) {
 		return
 	}

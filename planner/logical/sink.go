@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/expr/types"
 )
 
@@ -15,6 +16,13 @@ type Target struct {
 	Options   connect.Options
 	KeepsRows bool
 }
+
+// NeedsOutbox reports whether a stream cannot commit its writes to the target with its checkpoint,
+// and must therefore stage them in the store.
+func (t *Target) NeedsOutbox() bool { return t.Options.Roll != "" || !registry.Lookup(t.Path).Files }
+
+// IsKeyed reports whether the target's connector applies the key option itself.
+func (t *Target) IsKeyed() bool { return len(t.Options.Key) > 0 && registry.Lookup(t.Path).Keyed }
 
 // Sink is the root of a plan. It sends the columns Cols, named by Names, to Target or, if Target is
 // nil, to the caller. Cols may contain duplicates.

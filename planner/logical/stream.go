@@ -16,10 +16,18 @@ type FollowTable struct {
 	Input   Node
 	Path    string
 	FromEnd bool
+	// Deleted is set if the input is instead a followed scan of a changelog. It is the input column
+	// that marks deletions, and is not part of the output. See connector.Table.IsChangelog.
+	Deleted *Column
 }
 
 // Columns implements Node.
-func (n *FollowTable) Columns() []Column { return n.Input.Columns() }
+func (n *FollowTable) Columns() []Column {
+	if n.Deleted == nil {
+		return n.Input.Columns()
+	}
+	return slices.DeleteFunc(slices.Clone(n.Input.Columns()), func(c Column) bool { return c.ID == n.Deleted.ID })
+}
 
 // Inputs implements Node.
 func (n *FollowTable) Inputs() []Node { return []Node{n.Input} }
@@ -28,7 +36,12 @@ func (n *FollowTable) Inputs() []Node { return []Node{n.Input} }
 func (n *FollowTable) With(in []Node) Node { c := *n; c.Input = in[0]; return &c }
 
 // Reads implements PassThrough.
-func (n *FollowTable) Reads() []Column { return nil }
+func (n *FollowTable) Reads() []Column {
+	if n.Deleted == nil {
+		return nil
+	}
+	return []Column{*n.Deleted}
+}
 
 func (n *FollowTable) describe() string { return "follow table" }
 

@@ -2,6 +2,7 @@ package logical
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/rainsql/rainsql/expr/types"
@@ -13,6 +14,13 @@ type Tee struct {
 	Target Target
 	Cols   []Column
 	Names  []string
+
+	// Divert is set for REJECTS INTO. A row is then either written, if this column is not NULL, or
+	// passed on.
+	Divert *Column
+	// Checked lists columns that must be read even if nothing uses them, so that the rejected rows
+	// do not depend on the rest of the query.
+	Checked []Column
 }
 
 // Schema returns the schema of the rows that the Tee writes.
@@ -28,8 +36,12 @@ func (n *Tee) Inputs() []Node { return []Node{n.Input} }
 func (n *Tee) With(in []Node) Node { c := *n; c.Input = in[0]; return &c }
 
 // Reads implements PassThrough.
-func (n *Tee) Reads() []Column { return n.Cols }
+func (n *Tee) Reads() []Column { return append(slices.Clip(n.Cols), n.Checked...) }
 
 func (n *Tee) describe() string {
-	return fmt.Sprintf("tee into '%s' (%s) [%s]", n.Target.Path, n.Target.Options.Format, strings.Join(n.Names, ", "))
+	verb := "tee"
+	if n.Divert != nil {
+		verb = "rejects"
+	}
+	return fmt.Sprintf("%s into '%s' (%s) [%s]", verb, n.Target.Path, n.Target.Options.Format, strings.Join(n.Names, ", "))
 }

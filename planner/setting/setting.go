@@ -28,6 +28,8 @@ func All() []Info {
 		{"timezone", "UTC", "time zone for dates and for timestamps written without a zone, such as Europe/Berlin"},
 		{"checkpoint_interval", "20ms",
 			"minimum time between the epochs of a continuous query; defaults to 50ms on a cluster"},
+		{"outbox_limit", "1GB", "size of the undelivered rows at which a stream into Kafka or PostgreSQL pauses"},
+		{"max_rejected_percent", "5", "percentage of invalid rows above which 'rainsql status' reports a job"},
 		{"priority", "normal", "normal or low; on a cluster, low lets other queries run first"},
 	}
 }
@@ -42,6 +44,15 @@ func Check(name, value string) error {
 	case "parallelism":
 		if n, bad := strconv.ParseInt(value, 10, 32); bad != nil || n < 1 || n > 1024 {
 			err = errors.New("must be an integer from 1 to 1024")
+		}
+	case "max_rejected_percent":
+		if p, bad := strconv.ParseFloat(value, 64); bad != nil || !(p >= 0 && p <= 100) {
+			err = errors.New("must be a number from 0 to 100")
+		}
+	case "outbox_limit":
+		var size int64
+		if size, err = ParseSize(value); err == nil && size == 0 {
+			err = errors.New("must be greater than 0")
 		}
 	case "memory_limit":
 		_, err = ParseSize(value)

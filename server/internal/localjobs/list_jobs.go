@@ -8,6 +8,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/queryjobs/report"
 	"github.com/rainsql/rainsql/cluster/state"
+	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/internal/listing"
 )
 
@@ -73,7 +74,17 @@ func (m *Manager) Listing(ctx context.Context) (listing.Table, error) {
 	}
 	resp := &api.ListStreamsResponse{NowMicros: time.Now().UnixMicro()}
 	for _, j := range jobs {
-		resp.Jobs = append(resp.Jobs, j.info())
+		info := j.info()
+		var warnings []connector.Warning
+		if j.status != nil {
+			warnings = j.status.Warnings()
+		} else {
+			warnings = m.engine.CheckJobResources(ctx, stateDir(j.key))
+		}
+		for _, w := range warnings {
+			info.Warnings = append(info.Warnings, &api.StreamWarning{Text: w.Text, Hint: w.Hint})
+		}
+		resp.Jobs = append(resp.Jobs, info)
 	}
 	return admin.ContinuousJobsListing(resp), nil
 }
@@ -94,6 +105,9 @@ func (j *job) info() *api.StreamInfo {
 	}
 	if s := j.status; s != nil {
 		info.Progress = &api.StreamProgress{Epoch: uint64(s.Epochs), LagMicros: s.LagTime.Microseconds(), Used: s.Used}
+		if info.Progress.Wait = s.WaitReason; s.WaitReason != "" && info.GetStatus() == "running" {
+			info.Status = "waiting"
+		}
 	}
 	return info
 }

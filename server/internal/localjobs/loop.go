@@ -109,7 +109,7 @@ func (m *Manager) runOnce(ctx context.Context, j *job, def definition) (err erro
 	}
 	run := engine.Job{
 		Text: def.Spec.Text, Params: def.Spec.Params, Settings: def.Spec.Settings, Folder: stateDir(j.key),
-		Drain: drain, WorkingDir: def.WorkingDir,
+		Name: def.Spec.Name, Drain: drain, WorkingDir: def.WorkingDir,
 		Report: func(s engine.JobStatus) {
 			m.mu.Lock()
 			defer m.mu.Unlock()

@@ -138,7 +138,8 @@ func (m *Manager) loadLocked(ctx context.Context) error {
 	}
 	jobs, err := m.readJobs(ctx)
 	if err == nil {
-		err = setMarker(m.cfg.StoreDir, len(jobs) > 0)
+		m.releaseResources(ctx)
+		err = m.updateMarker(ctx, len(jobs))
 	}
 	if err != nil {
 		return err

@@ -160,7 +160,8 @@ func (m *Manager) remove(ctx context.Context, j *job) error {
 	if err != nil {
 		return err
 	}
-	return setMarker(m.cfg.StoreDir, len(m.jobs) > 0)
+	m.releaseResources(ctx)
+	return m.updateMarker(ctx, len(m.jobs))
 }
 
 func removeFiles(ctx context.Context, store *sdfs.Store, files []sdfs.FileInfo) error {

@@ -1,4 +1,4 @@
-package task
+package dag
 
 import (
 	"math"
@@ -11,18 +11,17 @@ import (
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/match"
 	"github.com/rainsql/rainsql/expr/types"
-	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// readerConditions returns the conjuncts of a scan's filter that compare a stored column with a
+// Conditions returns the conjuncts of a scan's filter that compare a stored column with a
 // constant. A reader can use them to skip data. The filter is still applied to every row that the
 // reader returns.
-func readerConditions(s *dag.Scan) []connect.Condition {
+func (s *Scan) Conditions() []connect.Condition {
 	if s.Filter == nil {
 		return nil
 	}
 	var out []connect.Condition
-	for _, e := range conjuncts(s.Filter.Expr) {
+	for _, e := range Conjuncts(s.Filter.Expr) {
 		if c, ok := e.(*expr.Call); ok {
 			if cond, ok := readerCondition(c, s); ok {
 				out = append(out, cond)
@@ -32,13 +31,13 @@ func readerConditions(s *dag.Scan) []connect.Condition {
 	return out
 }
 
-// readerAlternatives returns the conjuncts that test a stored string column against an IN list of
+// Alternatives returns the conjuncts that test a stored string column against an IN list of
 // constants.
-func readerAlternatives(s *dag.Scan) (list []connect.OneOf) {
+func (s *Scan) Alternatives() (list []connect.OneOf) {
 	if s.Filter == nil {
 		return nil
 	}
-	for _, e := range conjuncts(s.Filter.Expr) {
+	for _, e := range Conjuncts(s.Filter.Expr) {
 		in, ok := e.(*expr.In)
 		if !ok || in.Not {
 			continue
@@ -62,12 +61,18 @@ func readerAlternatives(s *dag.Scan) (list []connect.OneOf) {
 	return list
 }
 
-// conjuncts splits a condition at its top-level AND.
-func conjuncts(cond expr.Expr) []expr.Expr {
+// Conjuncts splits a condition at its top-level AND.
+func Conjuncts(cond expr.Expr) []expr.Expr {
 	if l, ok := cond.(*expr.Logic); ok && !l.Or {
 		return l.Args
 	}
 	return []expr.Expr{cond}
+}
+
+// ComparisonOf returns the comparison that the named function performs, if any.
+func ComparisonOf(function string) (connect.Comparison, bool) {
+	op, ok := comparisons[function]
+	return op, ok
 }
 
 var comparisons = map[string]connect.Comparison{
@@ -75,13 +80,16 @@ var comparisons = map[string]connect.Comparison{
 	"is_null": connect.IsNull, "is_not_null": connect.NotNull,
 }
 
+// Mirrored returns the equivalent of a comparison of two values with the operands swapped.
+func Mirrored(op connect.Comparison) connect.Comparison { return mirroredComparisons[op] }
+
 // mirroredComparisons maps each comparison to its equivalent with the operands swapped.
 var mirroredComparisons = map[connect.Comparison]connect.Comparison{
 	connect.Equal: connect.Equal, connect.Less: connect.Greater, connect.LessEqual: connect.GreaterEqual,
 	connect.Greater: connect.Less, connect.GreaterEqual: connect.LessEqual,
 }
 
-func readerCondition(c *expr.Call, s *dag.Scan) (connect.Condition, bool) {
+func readerCondition(c *expr.Call, s *Scan) (connect.Condition, bool) {
 	op, ok := comparisons[c.Fn]
 	if c.Fn == "contains" || c.Fn == "like" || c.Fn == "regexp_matches" {
 		return textCondition(c, s)
@@ -108,7 +116,7 @@ func readerCondition(c *expr.Call, s *dag.Scan) (connect.Condition, bool) {
 
 // textCondition returns a condition that requires a column to contain a substring. The substring is
 // one that appears in every matching value.
-func textCondition(c *expr.Call, s *dag.Scan) (connect.Condition, bool) {
+func textCondition(c *expr.Call, s *Scan) (connect.Condition, bool) {
 	at, ok := storedColumn(c.Args[0], s)
 	lit, isLiteral := c.Args[1].(*expr.Literal)
 	if !ok || !isLiteral || len(c.Args) > 2 || s.Stored[at].Type.Kind != types.String {
@@ -130,7 +138,7 @@ func textCondition(c *expr.Call, s *dag.Scan) (connect.Condition, bool) {
 
 // storedColumn returns the index of the file column that e refers to, either directly or through a
 // lossless widening cast.
-func storedColumn(e expr.Expr, s *dag.Scan) (int, bool) {
+func storedColumn(e expr.Expr, s *Scan) (int, bool) {
 	if c, ok := e.(*expr.Cast); ok {
 		from, to := c.Arg.Type(), c.T
 		if !(from.IsInt() && to.Kind == types.Int64 || from.IsFloat() && to.Kind == types.Float64) {

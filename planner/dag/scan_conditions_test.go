@@ -1,4 +1,4 @@
-package task
+package dag
 
 import (
 	"math"
@@ -8,7 +8,6 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
-	"github.com/rainsql/rainsql/planner/dag"
 )
 
 // Readers skip rows based on these conditions, so every condition passed to a reader must apply
@@ -50,8 +49,8 @@ func TestReaderConditions(t *testing.T) {
 		"before all columns": {filter: call("is_null", of(-1, types.STRING))},
 		"behind all columns": {filter: call("is_null", of(5, types.STRING))},
 	} {
-		scan := &dag.Scan{Stored: stored, Columns: columns, Filter: &dag.Expr{Expr: tc.filter}}
-		if got, oneOf := readerConditions(scan), readerAlternatives(scan); !reflect.DeepEqual(got, tc.want) ||
+		scan := &Scan{Stored: stored, Columns: columns, Filter: &Expr{Expr: tc.filter}}
+		if got, oneOf := scan.Conditions(), scan.Alternatives(); !reflect.DeepEqual(got, tc.want) ||
 			!reflect.DeepEqual(oneOf, tc.oneOf) {
 			t.Errorf("%s: %+v and %+v", name, got, oneOf)
 		}

@@ -1,0 +1,33 @@
+package connect
+
+import "github.com/rainsql/rainsql/expr/types"
+
+// A Reject is an invalid row that a reader has skipped.
+type Reject struct {
+	File   string // the value of the _file column
+	Line   int64  // 0 if the source has no lines
+	Offset int64  // -1 if the source has no offsets
+	Text   []byte // the row as it appears in the source; valid only during the call to Scan.Reject
+	Reason string
+}
+
+// These pseudo-columns implement REJECTS INTO. They are the last columns of a scan, and are NULL in
+// valid rows. The scan also outputs a row for each Reject, in which the stored columns are NULL.
+// Sources do not see these columns; they only call Scan.Reject.
+const (
+	PseudoRejectedText   Pseudo = "_rejected_text"
+	PseudoRejectedReason Pseudo = "_rejected_reason"
+)
+
+// RejectPseudos lists the pseudo-columns of REJECTS INTO with their types, in scan order.
+func RejectPseudos() types.Schema {
+	return types.Schema{
+		{Name: string(PseudoRejectedText), Type: types.STRING},
+		{Name: string(PseudoRejectedReason), Type: types.STRING},
+	}
+}
+
+// Reason returns the error's message without its position and hint.
+func (e *Error) Reason() string {
+	return (&Error{Column: e.Column, Msg: e.Msg}).Error()
+}
