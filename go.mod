@@ -34,9 +34,9 @@ require (
 	github.com/hashicorp/serf v0.11.0 // membership: heals after long partitions, where bare memberlist stayed split
 	github.com/hinshun/vt10x v0.0.0-20220301184237-5011da428d02 // tests: terminal emulator. Unchanged since 2022, but complete enough
 	github.com/jackc/pgx/v5 v5.13.0 // pgproto3 encodes PostgreSQL messages and has no startup cost; tests use the client
-	github.com/klauspost/compress v1.20.3 // gzip, zstd, snappy: pure Go, bounded in memory, the fastest
+	github.com/klauspost/compress v1.20.5 // gzip, zstd, snappy: pure Go, bounded in memory, the fastest
 	github.com/pelletier/go-toml/v2 v2.4.3 // the server's configuration file: strict, without dependencies
-	github.com/pierrec/lz4/v4 v4.1.29 // pure Go, bounded in memory
+	github.com/pierrec/lz4/v4 v4.1.34 // pure Go, bounded in memory
 	github.com/prometheus/client_model v0.6.3
 	github.com/prometheus/common v0.72.0 // tests read /metrics with it; client_golang would add 0.8 ms to startup
 	github.com/spf13/cobra v1.10.2 // commands, flags and completion, as in kubectl
@@ -59,7 +59,16 @@ require (
 	gopkg.in/natefinch/lumberjack.v2 v2.2.1 // rotated log files: small, and unchanged because it is complete
 )
 
-require github.com/hashicorp/go-msgpack/v2 v2.1.5
+require (
+	github.com/bufbuild/protocompile v0.14.1
+	github.com/hashicorp/go-msgpack/v2 v2.1.5
+	github.com/jackc/pglogrepl v0.0.0-20251213150135-2e8d0df862c1
+	github.com/twmb/avro v1.11.0
+	github.com/twmb/franz-go v1.22.4
+	github.com/twmb/franz-go/pkg/kadm v1.20.1
+	github.com/twmb/franz-go/pkg/kmsg v1.15.2
+	github.com/twmb/franz-go/pkg/sr v1.9.0
+)
 
 require (
 	github.com/apache/thrift v0.24.0 // indirect
@@ -89,6 +98,7 @@ require (
 	github.com/hashicorp/go-multierror v1.1.1 // indirect
 	github.com/hashicorp/golang-lru v1.0.2 // indirect
 	github.com/inconshreveable/mousetrap v1.1.0 // indirect
+	github.com/jackc/pgio v1.0.0 // indirect
 	github.com/jackc/pgpassfile v1.0.0 // indirect
 	github.com/jackc/pgservicefile v0.0.0-20240606120523-5a60cdf6a761 // indirect
 	github.com/klauspost/cpuid/v2 v2.4.0 // indirect

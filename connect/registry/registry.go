@@ -8,6 +8,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/connect/external"
+	"github.com/rainsql/rainsql/connect/kafka"
 	"github.com/rainsql/rainsql/connect/s3"
 	"github.com/rainsql/rainsql/connect/web"
 	"github.com/rainsql/rainsql/internal/secrets"
@@ -17,6 +18,7 @@ import (
 var drivers = []*connector.Driver{
 	fileSystem(&web.System),
 	fileSystem(&s3.System),
+	&kafka.Driver,
 }
 
 // These connectors have no URL schemes. They are created by engine/places, because they take part

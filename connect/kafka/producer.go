@@ -1,0 +1,129 @@
+package kafka
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/rainsql/rainsql/connect"
+)
+
+// Default transaction timeouts. If a writer is killed, consumers cannot read past its messages for
+// up to this long. A bounded query needs more time, because it writes all rows in one transaction.
+const (
+	streamTransactionTimeout = time.Minute
+	queryTransactionTimeout  = 5 * time.Minute
+)
+
+const (
+	maxBufferedBytes       = 16 << 20
+	maxBufferedMessages    = 100_000
+	defaultMaxMessageBytes = 1_000_012 // accepted by brokers with default settings
+)
+
+// A producer is a client with a transactional ID.
+type producer struct {
+	*client
+	timeout   time.Duration
+	delivered deliveryRecord // for a stream, the progress that was last committed
+}
+
+// newProducer creates the topic if necessary. It returns once any earlier producer with the same ID
+// has been fenced and its transaction has ended.
+func newProducer(
+	ctx context.Context, s *settings, o connect.Options, id string, timeout time.Duration,
+) (*producer, error) {
+	millis, badTimeout := s.number("transaction.timeout.ms", int32(timeout.Milliseconds()))
+	maxBytes, badSize := s.number("max.request.size", defaultMaxMessageBytes)
+	codec, badCodec := s.compression()
+	if err := cmp.Or(badTimeout, badSize, badCodec); err != nil {
+		return nil, err
+	}
+	p := &producer{timeout: time.Duration(millis) * time.Millisecond}
+	options := []kgo.Opt{
+		kgo.TransactionalID(id), kgo.TransactionTimeout(p.timeout), kgo.ProducerBatchMaxBytes(maxBytes),
+		kgo.MaxBufferedBytes(max(maxBufferedBytes, 2*int(maxBytes))), kgo.MaxBufferedRecords(maxBufferedMessages),
+		kgo.ProducerBatchCompression(codec), kgo.RetryTimeout(5 * time.Second),
+	}
+	if len(o.Key) > 0 {
+		options = append(options, kgo.RecordPartitioner(keyPartitioner()))
+	}
+	var err error
+	if p.client, err = newClient(s, options...); err != nil {
+		return nil, err
+	}
+	if err = p.ensureTopic(ctx, s.topic, -1, nil); err == nil {
+		err = p.initTransactions(ctx)
+	}
+	if err != nil {
+		p.Close()
+		return nil, err
+	}
+	return p, nil
+}
+
+func (p *producer) initTransactions(ctx context.Context) error {
+	return retry(ctx, func() error { // a new cluster first has to create its transaction log
+		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+		defer cancel()
+		_, _, err := p.ProducerID(ctx)
+		return err
+	})
+}
+
+func (s *settings) compression() (kgo.CompressionCodec, error) {
+	codecs := map[string]kgo.CompressionCodec{
+		"none": kgo.NoCompression(), "gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(),
+		"lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression(),
+	}
+	name := strings.ToLower(cmp.Or(s.properties["compression.type"], "snappy"))
+	if codec, ok := codecs[name]; ok {
+		return codec, nil
+	}
+	return kgo.NoCompression(), s.errorf(connect.Suggest(name, slices.Sorted(maps.Keys(codecs))),
+		"unknown compression.type %q", name)
+}
+
+// keyPartitioner chooses the same partitions as the Java client. Messages whose key is NULL all go
+// to one partition, so that they stay in order like those of any other key.
+func keyPartitioner() kgo.Partitioner {
+	return kgo.BasicConsistentPartitioner(func(topic string) func(*kgo.Record, int) int {
+		byKey := kgo.StickyKeyPartitioner(nil).ForTopic(topic)
+		return func(m *kgo.Record, partitions int) int {
+			if m.Key == nil {
+				return 0
+			}
+			return byKey.Partition(m, partitions)
+		}
+	})
+}
+
+// ensureTopic creates a topic unless it exists. A partition count of -1 selects the broker's
+// default.
+func (cl *client) ensureTopic(ctx context.Context, name string, partitions int32, config map[string]*string) error {
+	if _, err := cl.describeTopic(ctx, name); !errors.Is(err, kerr.UnknownTopicOrPartition) {
+		return err
+	}
+	creating, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	_, err := kadm.NewClient(cl.Client).CreateTopic(creating, partitions, -1, config, name)
+	if err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
+		return fmt.Errorf("cannot create topic %s: %w", name, err)
+	}
+	return retry(ctx, func() error { // wait until the partitions have leaders
+		t, err := cl.describeTopic(ctx, name)
+		if err == nil {
+			_, err = cl.listOffsets(ctx, t, logEnd)
+		}
+		return err
+	})
+}

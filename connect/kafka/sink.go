@@ -1,0 +1,178 @@
+package kafka
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
+)
+
+// A sink writes messages in a transaction. A large delivery of a stream is split into several
+// transactions, because each must end before the transaction timeout.
+type sink struct {
+	ctx       context.Context
+	connector *kafkaConnector
+	settings  *settings
+	encoder   *encoder
+	producer  *producer         // nil after Commit or Abort
+	delivery  *connect.Delivery // nil for a bounded query
+
+	rows, bytes int64 // received by Write
+	skipped     int64 // leading rows that an earlier attempt has committed
+
+	// The remaining fields belong to the open transaction.
+	began       time.Time // zero if no transaction is open
+	transaction context.Context
+	cancel      context.CancelFunc
+	failure     atomic.Pointer[error] // the first error of any message
+}
+
+// NewSink implements connector.Writer.
+func (c *kafkaConnector) NewSink(
+	ctx context.Context, path string, schema types.Schema, o connect.Options,
+) (connect.Sink, error) {
+	s, err := newSettings(path, c.access)
+	if err != nil {
+		return nil, err
+	}
+	out := &sink{ctx: ctx, connector: c, settings: s, delivery: o.Delivery}
+	if out.encoder, err = newEncoder(s, schema, o); err != nil {
+		return nil, err
+	}
+	if o.Delivery == nil {
+		out.producer, err = newProducer(ctx, s, o, "rainsql-query-"+rand.Text(), queryTransactionTimeout)
+	} else if out.producer, err = c.streamProducer(ctx, s, o, o.Delivery.Stream); err == nil {
+		if out.skipped = out.producer.delivered.Rows; out.producer.delivered.Epoch != o.Delivery.Previous {
+			out.producer.Close()
+			err = errkind.Conflict.New("another copy of the query has written to the topic")
+		}
+	}
+	if err != nil {
+		return nil, s.explain(err)
+	}
+	return out, nil
+}
+
+// Write implements connect.Sink.
+func (s *sink) Write(cols []arrow.Array, rows int) error {
+	from := int(min(int64(rows), max(0, s.skipped-s.rows)))
+	messages, err := s.encoder.encode(s.settings.topic, cols, from, rows)
+	if s.rows += int64(rows); err != nil || len(messages) == 0 {
+		return err
+	}
+	if err := s.begin(); err != nil {
+		return s.settings.explain(err)
+	}
+	done := s.recordResult
+	for i := range messages {
+		s.bytes += int64(len(messages[i].Key) + len(messages[i].Value))
+		s.producer.Produce(s.transaction, &messages[i], done)
+	}
+	err = s.firstFailure()
+	if err == nil && s.delivery != nil && time.Since(s.began) > s.producer.timeout/4 {
+		err = s.commit(deliveryRecord{Epoch: s.delivery.Previous, Rows: s.rows})
+	}
+	return s.settings.explain(err)
+}
+
+func (s *sink) begin() error {
+	if !s.began.IsZero() {
+		return nil
+	}
+	s.began = time.Now()
+	// The broker aborts the transaction at this deadline, so there is no point in waiting longer.
+	s.transaction, s.cancel = context.WithTimeoutCause(s.ctx, s.producer.timeout, errkind.Unavailable.Errorf(
+		"the transaction did not finish within transaction.timeout.ms (%v)", s.producer.timeout))
+	return s.producer.BeginTransaction()
+}
+
+func (s *sink) recordResult(_ *kgo.Record, err error) {
+	if err != nil {
+		s.failure.CompareAndSwap(nil, new(err))
+	}
+}
+
+func (s *sink) firstFailure() error {
+	if err := s.failure.Load(); err != nil && s.transaction.Err() == nil {
+		return *err
+	}
+	return context.Cause(s.transaction)
+}
+
+// commit commits the open transaction, after checking the result of every message. For a stream, it
+// includes the given progress.
+func (s *sink) commit(progress deliveryRecord) error {
+	if err := s.begin(); err != nil {
+		return err
+	}
+	defer s.cancel()
+	if s.delivery != nil {
+		s.producer.Produce(s.transaction, progress.message(s.delivery.Stream), s.recordResult)
+	}
+	flushed := s.producer.Flush(s.transaction)
+	if err := cmp.Or(s.firstFailure(), flushed); err != nil {
+		return err
+	}
+	if err := s.producer.EndTransaction(s.transaction, kgo.TryCommit); err != nil {
+		e := s.settings.errorf("", "the transaction may or may not have been committed: %v", err)
+		e.Err = errkind.OutcomeUnknown.Wrap(err)
+		return e
+	}
+	s.began, s.producer.delivered = time.Time{}, progress
+	return nil
+}
+
+// Commit implements connect.Sink.
+func (s *sink) Commit() error {
+	if s.delivery == nil {
+		if err := s.commit(deliveryRecord{}); err != nil {
+			return s.settings.explain(err)
+		}
+		s.producer.Close()
+		s.producer = nil
+		return nil
+	}
+	if s.rows < s.skipped {
+		return errors.New("the outbox has fewer rows than were already delivered from it")
+	}
+	if err := s.commit(deliveryRecord{Epoch: s.delivery.Sequence}); err != nil {
+		return s.settings.explain(err)
+	}
+	s.connector.producers.Put(producerKey(s.settings, s.delivery.Stream), s.producer)
+	s.producer = nil
+	return nil
+}
+
+// abortTimeout limits the attempt to abort a transaction, which would otherwise hide later messages
+// from consumers until it times out.
+const abortTimeout = 5 * time.Second
+
+// Abort implements connect.Sink.
+func (s *sink) Abort() error {
+	if s.producer == nil {
+		return nil
+	}
+	if !s.began.IsZero() {
+		s.cancel()
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), abortTimeout)
+		defer cancel()
+		if s.producer.AbortBufferedRecords(ctx) == nil {
+			_ = s.producer.EndTransaction(ctx, kgo.TryAbort) // the broker aborts it eventually
+		}
+	}
+	s.producer.Close()
+	s.producer = nil
+	return nil
+}
+
+// Bytes implements connect.Sink.
+func (s *sink) Bytes() int64 { return s.bytes }
