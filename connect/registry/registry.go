@@ -9,6 +9,7 @@ import (
 	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/connect/external"
 	"github.com/rainsql/rainsql/connect/kafka"
+	"github.com/rainsql/rainsql/connect/postgres"
 	"github.com/rainsql/rainsql/connect/s3"
 	"github.com/rainsql/rainsql/connect/web"
 	"github.com/rainsql/rainsql/internal/secrets"
@@ -19,6 +20,7 @@ var drivers = []*connector.Driver{
 	fileSystem(&web.System),
 	fileSystem(&s3.System),
 	&kafka.Driver,
+	&postgres.Driver,
 }
 
 // These connectors have no URL schemes. They are created by engine/places, because they take part

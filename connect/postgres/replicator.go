@@ -1,0 +1,287 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/jackc/pglogrepl"
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/rainsql/rainsql/connect/connector"
+	"github.com/rainsql/rainsql/internal/backoff"
+	"github.com/rainsql/rainsql/internal/errkind"
+	"github.com/rainsql/rainsql/internal/secrets"
+)
+
+// A replicator keeps a replication connection open, and fills a queue with snapshots and changes.
+// After the start method, only its goroutine uses the fields that follow the queue.
+type replicator struct {
+	connector   *postgresConnector
+	settings    *settings
+	request     connector.FollowRequest
+	slot        string
+	isTemporary bool // the slot ends with the connection
+	cancel      context.CancelFunc
+	stopped     chan struct{}
+	queue       *queue
+
+	conn     *pgconn.PgConn // nil while disconnected
+	table    *followedTable
+	received position // the position after the last item that was queued
+	// gap explains why the changes after the received position are incomplete, or is empty.
+	gap        string
+	isExported bool          // conn holds a snapshot that the query has not read yet
+	drainAt    pglogrepl.LSN // the end of the WAL when draining started, or 0
+}
+
+// A gapError ends a connection whose changes are incomplete.
+type gapError struct{ reason string }
+
+func (e gapError) Error() string { return e.reason }
+
+// errReconnect ends a connection that is not needed at the moment.
+var errReconnect = errors.New("the queue has been full for a long time")
+
+// start connects and starts the goroutine. If a snapshot is needed, it is in the queue by then, so
+// that the first epoch does not see an empty table.
+func (r *replicator) start(ctx context.Context) error {
+	ctx, r.cancel = context.WithCancel(ctx)
+	if err := r.connect(ctx); err != nil {
+		r.cancel()
+		r.disconnect()
+		return err
+	}
+	r.stopped = make(chan struct{})
+	go func() {
+		defer close(r.stopped)
+		err := r.run(ctx)
+		r.queue.update(func() { r.queue.failure, r.queue.isDrained = err, err == nil })
+	}()
+	return nil
+}
+
+// warnAfter is how long the database may be unreachable without a warning.
+const warnAfter = 10 * time.Second
+
+// run receives changes until ctx is canceled, a permanent error occurs, or the follower is drained.
+func (r *replicator) run(ctx context.Context) (err error) {
+	defer func() {
+		if v := recover(); v != nil {
+			err = fmt.Errorf("cannot decode a replication message: %v", v)
+		}
+		r.disconnect()
+	}()
+	for failures, lastSuccess := 0, time.Now(); ; failures++ {
+		if r.conn != nil {
+			began := time.Now()
+			if err = r.stream(ctx); time.Since(began) > warnAfter {
+				failures = 0
+			}
+			lastSuccess = time.Now()
+		}
+		gap, isGap := errors.AsType[gapError](err)
+		switch kind := kindOf(err); {
+		case err == nil || ctx.Err() != nil:
+			return context.Cause(ctx)
+		case isGap:
+			r.gap = gap.reason
+		case !errors.Is(err, errReconnect) && kind != errkind.Unavailable && kind != errkind.Conflict:
+			return err
+		case time.Since(lastSuccess) >= warnAfter:
+			r.setWarnings([]connector.Warning{{
+				Text: secrets.Mask(r.settings.explain(err).Error()),
+				Hint: "the query continues when the database is available",
+			}})
+		}
+		r.disconnect()
+		if err := r.queue.waitUntil(ctx, nil, func() bool { return !r.queue.isFull() }); err != nil {
+			return err
+		}
+		if err := backoff.Sleep(ctx, backoff.Exponential(failures, 50*time.Millisecond, 2*time.Second)); err != nil {
+			return err
+		}
+		if err = r.connect(ctx); err != nil {
+			r.disconnect()
+		}
+	}
+}
+
+func (r *replicator) setWarnings(list []connector.Warning) {
+	r.queue.update(func() { r.queue.warnings = list })
+}
+
+func (r *replicator) disconnect() {
+	if r.conn != nil {
+		closeConnection(r.conn)
+	}
+	r.conn, r.isExported = nil, false
+}
+
+// check reads the state of the table and the slot, and updates the warnings.
+func (r *replicator) check(ctx context.Context) (slot slotStatus, _ error) {
+	err := r.connector.inTransaction(ctx, r.settings, beginReading, func(tx *transaction) error {
+		t, err := tx.checkFollowedTable(ctx, r.request)
+		if err == nil {
+			r.table = t
+			slot, err = tx.readSlot(ctx, r.slot)
+		}
+		return err
+	})
+	if err == nil {
+		r.setWarnings(slot.warnings(r.settings, r.slot))
+	}
+	return slot, err
+}
+
+// findGap returns the reason why the slot cannot continue from the received position, or "".
+func (r *replicator) findGap(slot slotStatus) string {
+	switch at, now := r.received, r.table.version; {
+	case r.gap != "":
+		return r.gap
+	case at.Slot != r.slot && r.isTemporary:
+		return "only a job keeps its replication slot when it stops"
+	case at.Slot != r.slot:
+		return "the job was restored, and has a new replication slot"
+	case !slot.exists:
+		return "the replication slot no longer exists"
+	case slot.isLost:
+		return "the server has removed write-ahead log that the replication slot needs"
+	case slot.confirmed == 0 || slot.confirmed > at.LSN || slot.walEnd < at.LSN:
+		return "the replication slot does not match the checkpoint"
+	case now.Identity != at.Version.Identity:
+		return "the table or its publication has been replaced"
+	case now.Contents != at.Version.Contents && !r.request.InsertionsOnly:
+		return "the table's columns or partitions have been altered"
+	}
+	return ""
+}
+
+// connect opens the replication connection. It creates a new slot unless the existing one can
+// continue.
+func (r *replicator) connect(ctx context.Context) error {
+	slot, err := r.check(ctx)
+	if err == nil && r.table.version.Identity == "" {
+		if r.request.Table.Options.Custom["publication"] != "" {
+			return r.settings.errorf("", "publication %s does not exist", r.table.publication)
+		}
+		if err = r.connector.createPublication(ctx, r.settings, r.table); err == nil {
+			slot, err = r.check(ctx)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	isNew, gap := r.received == position{}, r.findGap(slot)
+	if !isNew && r.isTemporary && r.received.Slot == r.slot && r.gap == "" {
+		gap = "the connection was lost, and only a job keeps its replication slot"
+	}
+	if !isNew && gap != "" && r.request.InsertionsOnly {
+		return r.settings.errorf("start over with a new job or (mode = 'replace'), or add a key to the target",
+			"changes are missing, because %s; reading the table again would duplicate its rows", gap)
+	}
+	err = r.connector.inTransaction(ctx, r.settings, beginReading, func(tx *transaction) error {
+		if gap != "" {
+			return tx.dropSlot(ctx, r.slot)
+		}
+		return tx.disconnectSlot(ctx, r.slot)
+	})
+	if err == nil {
+		err = r.openConnection(ctx)
+	}
+	if err != nil || gap == "" {
+		return err
+	}
+	if err := r.createSlot(ctx, isNew && r.request.FromEnd); err != nil || isNew {
+		return err
+	}
+	r.queue.update(func() {
+		r.queue.notices = append(r.queue.notices, secrets.Mask(r.settings.url)+": reading the table again, because "+gap)
+	})
+	return nil
+}
+
+func (r *replicator) openConnection(ctx context.Context) error {
+	cfg, err := r.settings.config()
+	if err != nil {
+		return err
+	}
+	cfg.RuntimeParams["replication"] = "database"
+	if r.conn, err = pgconn.ConnectConfig(ctx, cfg); hasCode(err, insufficientPrivilege) {
+		e := r.settings.errorf("run ALTER ROLE "+quoteName(cfg.User)+" REPLICATION", "FOLLOW requires a replication role")
+		e.Err = errkind.FileDenied.Wrap(err)
+		return e
+	} else if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	return r.conn.Exec(ctx, strings.ReplaceAll(textSettings, "SET LOCAL", "SET")+
+		"SET statement_timeout = 0; SET idle_in_transaction_session_timeout = 0").Close()
+}
+
+// createTimeout limits the creation of a slot, which waits for all running write transactions.
+const createTimeout = 5 * time.Minute
+
+// createSlot creates the slot and queues its snapshot.
+func (r *replicator) createSlot(ctx context.Context, skipsSnapshot bool) error {
+	creating, cancel := context.WithTimeout(ctx, createTimeout)
+	defer cancel()
+	created, err := pglogrepl.CreateReplicationSlot(creating, r.conn, r.slot, "pgoutput",
+		pglogrepl.CreateReplicationSlotOptions{Temporary: r.isTemporary, SnapshotAction: "EXPORT_SNAPSHOT"})
+	if err != nil && creating.Err() != nil && ctx.Err() == nil {
+		return errkind.Unavailable.Errorf("cannot create a replication slot while a transaction that has been "+
+			"writing for more than %v is still open", createTimeout)
+	} else if err != nil {
+		return err
+	}
+	it := item{table: r.tableName(), after: position{Slot: r.slot, Version: r.table.version}}
+	if it.after.LSN, err = pglogrepl.ParseLSN(created.ConsistentPoint); err == nil && !skipsSnapshot {
+		err = r.connector.inTransaction(ctx, r.settings, beginReading, func(tx *transaction) error {
+			ranges, bytes, err := tx.rangesOf(ctx, r.table.table, r.request.Table.Options)
+			it.snapshot, it.replaces = newSplits(it.table, created.SnapshotName, ranges, bytes), true
+			return err
+		})
+	}
+	if err != nil {
+		return err
+	}
+	for i := range it.snapshot {
+		it.snapshot[i].ReplacesTable = true
+	}
+	r.gap, r.isExported = "", !skipsSnapshot
+	r.enqueue(it)
+	return nil
+}
+
+func (r *replicator) tableName() string { return r.table.schema + "." + r.table.name }
+
+func (r *replicator) enqueue(it item) {
+	r.received = it.after
+	r.queue.add(it)
+}
+
+// stream receives changes until the connection ends. It returns nil once the follower is drained.
+func (r *replicator) stream(ctx context.Context) error {
+	if r.isExported { // the next command on the connection ends the snapshot
+		if err := r.queue.waitUntil(ctx, nil, func() bool { return r.queue.acknowledged == r.received }); err != nil {
+			return err
+		}
+	}
+	starting, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	err := pglogrepl.StartReplication(starting, r.conn, r.slot, r.received.LSN, pglogrepl.StartReplicationOptions{
+		PluginArgs: []string{"proto_version '1'", "publication_names " + quoteText(quoteName(r.table.publication))},
+	})
+	if err != nil && kindOf(err) != errkind.Unavailable && !errors.As(err, new(*pgconn.PgError)) {
+		return errkind.Unavailable.Wrap(err) // pglogrepl formats some connection errors as text
+	} else if err == nil {
+		err = newReceiver(r).run(ctx)
+	}
+	if hasCode(err, slotUnusable) {
+		return gapError{"the server has invalidated the replication slot"}
+	}
+	return err
+}

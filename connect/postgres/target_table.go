@@ -1,0 +1,141 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
+)
+
+// ensureTable returns the table that the URL names, creating it if it does not exist.
+func (tx *transaction) ensureTable(ctx context.Context, schema types.Schema, key []string) (*table, error) {
+	if t, err := tx.lookUpTable(ctx); t != nil || err != nil {
+		return t, err
+	}
+	var parts string
+	_, folded := tx.settings.tableNames()
+	if err := tx.queryValues(ctx, "SELECT parse_ident($1)", []string{folded}, &parts); err != nil {
+		return nil, err
+	}
+	definitions := make([]string, len(schema))
+	for i, f := range schema {
+		definitions[i] = quoteName(f.Name) + " " + sqlType(f.Type)
+	}
+	if len(key) > 0 {
+		definitions = append(definitions, "PRIMARY KEY ("+quoteNames("", key)+")")
+	}
+	names := parseNames(parts)
+	for i, name := range names {
+		if names[i] = quoteName(name); len(name) > maxNameBytes {
+			return nil, tx.settings.errorf("", "the name %q is longer than %d bytes", name, maxNameBytes)
+		}
+	}
+	if err := tx.createTable(ctx, strings.Join(names, "."), strings.Join(definitions, ", ")); err != nil {
+		return nil, err
+	}
+	return tx.findTable(ctx)
+}
+
+func (tx *transaction) createTable(ctx context.Context, name, definitions string) error {
+	err := tx.exec(ctx, "CREATE TABLE "+name+" ("+definitions+")")
+	if hasCode(err, uniqueViolation, duplicateTable) {
+		return errkind.Conflict.Errorf("another writer has just created table %s", name)
+	}
+	return err
+}
+
+// matchColumns returns the column of a table for each column of a schema.
+func (tx *transaction) matchColumns(ctx context.Context, t *table, schema types.Schema) ([]column, error) {
+	all, err := tx.describeColumns(ctx, "SELECT * FROM "+t.sql())
+	if err != nil {
+		return nil, err
+	}
+	names := make(types.Schema, len(all))
+	for i, c := range all {
+		names[i].Name = c.Name
+	}
+	matched := make([]column, len(schema))
+	for i, f := range schema {
+		at, ok, isAmbiguous := names.Index(f.Name)
+		if !ok || isAmbiguous {
+			return nil, tx.settings.errorf(connect.Suggest(f.Name, names.Names()), "the table has no column %q", f.Name)
+		}
+		matched[i] = all[at]
+	}
+	return matched, nil
+}
+
+// deliveriesTable returns the table that holds the last delivered epoch of each stream that writes
+// to a schema.
+func deliveriesTable(target *table) string { return quoteName(target.schema) + ".rainsql_deliveries" }
+
+func (tx *transaction) hasDeliveriesTable(ctx context.Context, target *table) (bool, error) {
+	var oid string
+	err := tx.queryValues(ctx, "SELECT to_regclass($1)", []string{deliveriesTable(target)}, &oid)
+	return oid != "", err
+}
+
+// recordDelivery records a delivery before its rows are written. The updated row stays locked, so
+// of two writers with the same delivery, the second waits and then fails.
+func (tx *transaction) recordDelivery(ctx context.Context, target *table, d connect.Delivery) error {
+	name := deliveriesTable(target)
+	exists, err := tx.hasDeliveriesTable(ctx, target)
+	if err == nil && !exists {
+		err = tx.createTable(ctx, name,
+			"stream text PRIMARY KEY, target text NOT NULL, epoch bigint NOT NULL, delivered_at timestamptz NOT NULL")
+	}
+	if err != nil {
+		return err
+	}
+	sql := `UPDATE ` + name + ` SET target = $2, epoch = $3, delivered_at = now()
+		WHERE stream = $1 AND epoch = $4 RETURNING epoch`
+	args := []string{d.Stream, target.name, fmt.Sprint(d.Sequence), fmt.Sprint(d.Previous)}
+	if d.Previous == 0 {
+		sql, args = `INSERT INTO `+name+` VALUES ($1, $2, $3, now()) ON CONFLICT DO NOTHING RETURNING epoch`, args[:3]
+	}
+	row, err := tx.queryRow(ctx, sql, args...)
+	if err == nil && row == nil {
+		return errkind.Conflict.New("another copy of the query has written to the table")
+	}
+	return err
+}
+
+// LastDelivery implements connector.StreamWriter.
+func (c *postgresConnector) LastDelivery(
+	ctx context.Context, path string, _ connect.Options, stream string,
+) (epoch int64, _ error) {
+	s, err := newSettings(path, c.access)
+	if err != nil {
+		return 0, err
+	}
+	// A write transaction fails on a standby, whose position may be out of date.
+	err = c.inTransaction(ctx, s, beginWriting, func(tx *transaction) error {
+		target, err := tx.lookUpTable(ctx)
+		if err == nil && target == nil { // the table may have been dropped after some deliveries
+			target, err = tx.schemaOfNewTable(ctx)
+		}
+		if err != nil {
+			return err
+		}
+		if exists, err := tx.hasDeliveriesTable(ctx, target); !exists {
+			return err
+		}
+		row, err := tx.queryRow(ctx, "SELECT epoch FROM "+deliveriesTable(target)+" WHERE stream = $1", stream)
+		if row != nil {
+			epoch = parseNumber(row[0])
+		}
+		return err
+	})
+	return epoch, err
+}
+
+// schemaOfNewTable returns a table with only the schema in which ensureTable would create it.
+func (tx *transaction) schemaOfNewTable(ctx context.Context) (*table, error) {
+	_, folded := tx.settings.tableNames()
+	t := &table{}
+	return t, tx.queryValues(ctx, "SELECT coalesce(p[cardinality(p) - 1], current_schema(), 'public') "+
+		"FROM parse_ident($1) p", []string{folded}, &t.schema)
+}
