@@ -349,6 +349,19 @@ s3: $(filter $(BIN)/versitygw,$(S3_SERVERS)) ## Run the S3 tests against versity
 objects: $(BIN)/versitygw ## Kill clients, servers and an S3 server during writes, KILLS times each (default 100; 20 minutes)
 	RAINSQL_TEST_S3=$(abspath $(BIN))/versitygw RAINSQL_TEST_KILLS=$(or $(KILLS),100) $(GO) test -count=1 -v -timeout 2h -run 'Objects' ./test/clusters/process
 
+$(BIN)/kafka: test/services/pom.xml
+	rm -rf $@ $@.new
+	mvn --quiet --batch-mode --file $< dependency:copy-dependencies -DoutputDirectory=$(abspath $@).new
+	mv $@.new $@
+
+.PHONY: pipelines
+pipelines: $(BIN)/kafka ## Test the Kafka and PostgreSQL connectors with a real broker (needs PostgreSQL, Java 17 and Maven)
+	RAINSQL_TEST_KAFKA=$(abspath $<) $(GO) test -vet=off -count=1 -timeout 1h ./test/pipelines
+
+.PHONY: pipelines-chaos
+pipelines-chaos: $(BIN)/kafka ## Kill servers, a real broker and a database under load for MINUTES (default 10), and compare the results
+	RAINSQL_TEST_KAFKA=$(abspath $<) $(GO) test -vet=off -count=1 -v -timeout 24h -run Chaos ./test/pipelines -chaos $(or $(MINUTES),10)m
+
 .PHONY: upgrade
 FROM ?= f7d52f5
 upgrade: ## Test a rolling upgrade under load from commit FROM (default: the first release)
@@ -395,6 +408,15 @@ bench-spark: build ## Compare with Spark and write bench/RESULTS.md (45 minutes,
 bench-flink: build ## Compare NEXMark streams with Flink, and write bench/flink/RESULTS.md; takes QUICK=1 and ARGS (needs Python 3.10, JDK 17 and Maven)
 	sh bench/flink/install.sh
 	python3 bench/flink/run.py $(BIN)/rainsql $(if $(QUICK),--quick) $(ARGS)
+
+.PHONY: bench-kafka
+bench-kafka: build $(BIN)/kafka ## Compare Kafka-to-Kafka pipelines with Flink; takes ARGS (needs Python 3.10, JDK 17 and Maven)
+	sh bench/flink/install.sh
+	python3 bench/flink/kafka.py $(BIN)/rainsql $(BIN)/kafka $(ARGS)
+
+.PHONY: bench-postgres
+bench-postgres: ## Measure the latency from a commit in PostgreSQL to a materialized view (needs PostgreSQL and an idle machine)
+	$(GO) test -vet=off -run '^$$' -bench PostgresToView -benchtime 500x ./test/pipelines
 
 .PHONY: tpch
 SF ?= 1

@@ -18,6 +18,7 @@ require (
 	github.com/aws/aws-sdk-go-v2/service/sts v1.57.2
 	github.com/aws/smithy-go v1.31.2
 	github.com/bmatcuk/doublestar/v4 v4.10.4 // globs with ** and braces, over any file system
+	github.com/bufbuild/protocompile v0.14.1 // compiles the Protobuf schemas of a schema registry, in pure Go
 	github.com/clipperhouse/displaywidth v0.11.0
 	github.com/clipperhouse/uax29/v2 v2.7.0
 	github.com/creack/pty v1.1.24
@@ -26,6 +27,7 @@ require (
 	github.com/hanwen/go-fuse/v2 v2.12.1
 	github.com/hashicorp/go-hclog v1.6.3
 	github.com/hashicorp/go-immutable-radix/v2 v2.1.0 // backs internal/persistent: an immutable sorted tree with free snapshots
+	github.com/hashicorp/go-msgpack/v2 v2.1.5
 	github.com/hashicorp/go-sockaddr v1.0.7
 	github.com/hashicorp/golang-lru/v2 v2.0.7 // its simplelru, which internal/lru bounds by cost
 	github.com/hashicorp/memberlist v0.7.0
@@ -33,7 +35,8 @@ require (
 	github.com/hashicorp/raft-boltdb/v2 v2.3.0 // 2.3.1 imports go-metrics/compat, which go-metrics 0.7.0 no longer has: take the release after it. A replace would break go install
 	github.com/hashicorp/serf v0.11.0 // membership: heals after long partitions, where bare memberlist stayed split
 	github.com/hinshun/vt10x v0.0.0-20220301184237-5011da428d02 // tests: terminal emulator. Unchanged since 2022, but complete enough
-	github.com/jackc/pgx/v5 v5.13.0 // pgproto3 encodes PostgreSQL messages and has no startup cost; tests use the client
+	github.com/jackc/pglogrepl v0.0.0-20251213150135-2e8d0df862c1 // decodes PostgreSQL's logical replication messages; from the author of pgx
+	github.com/jackc/pgx/v5 v5.13.0 // pgconn connects to PostgreSQL, and pgproto3 encodes the messages of our own server
 	github.com/klauspost/compress v1.20.5 // gzip, zstd, snappy: pure Go, bounded in memory, the fastest
 	github.com/pelletier/go-toml/v2 v2.4.3 // the server's configuration file: strict, without dependencies
 	github.com/pierrec/lz4/v4 v4.1.34 // pure Go, bounded in memory
@@ -41,6 +44,12 @@ require (
 	github.com/prometheus/common v0.72.0 // tests read /metrics with it; client_golang would add 0.8 ms to startup
 	github.com/spf13/cobra v1.10.2 // commands, flags and completion, as in kubectl
 	github.com/spf13/pflag v1.0.9
+	github.com/twmb/avro v1.11.0 // decodes Avro messages without code generation; from the author of franz-go
+	github.com/twmb/franz-go v1.22.4 // Kafka client in pure Go, with transactions
+	github.com/twmb/franz-go/pkg/kadm v1.20.1
+	github.com/twmb/franz-go/pkg/kfake v0.0.0-20260918054303-01f206a7e32c // tests: an in-process Kafka broker
+	github.com/twmb/franz-go/pkg/kmsg v1.15.2
+	github.com/twmb/franz-go/pkg/sr v1.9.0
 	github.com/ulikunitz/xz v0.5.18 // pure Go, bounded in memory
 	github.com/vishvananda/netlink v1.3.1
 	github.com/vishvananda/netns v0.0.5
@@ -57,17 +66,6 @@ require (
 	google.golang.org/grpc v1.85.0 // requests: deadlines and multiplexing. The Makefile builds it with grpcnotrace
 	google.golang.org/protobuf v1.36.12
 	gopkg.in/natefinch/lumberjack.v2 v2.2.1 // rotated log files: small, and unchanged because it is complete
-)
-
-require (
-	github.com/bufbuild/protocompile v0.14.1
-	github.com/hashicorp/go-msgpack/v2 v2.1.5
-	github.com/jackc/pglogrepl v0.0.0-20251213150135-2e8d0df862c1
-	github.com/twmb/avro v1.11.0
-	github.com/twmb/franz-go v1.22.4
-	github.com/twmb/franz-go/pkg/kadm v1.20.1
-	github.com/twmb/franz-go/pkg/kmsg v1.15.2
-	github.com/twmb/franz-go/pkg/sr v1.9.0
 )
 
 require (

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/test/clusters/process"
+	"github.com/rainsql/rainsql/test/services"
 )
 
 // TestCommands runs the shell blocks (```sh) of each page from top to bottom, in an empty directory
@@ -32,7 +33,7 @@ func TestCommands(t *testing.T) {
 	}
 	for _, name := range []string{
 		"TUTORIAL.md", "RECIPES.md", "QUICKSTART-STREAMS.md", "QUICKSTART-CLUSTER.md", "INSTALL.md", "OPERATING.md",
-		"LOGS.md", "../README.md",
+		"LOGS.md", "PIPELINES.md", "../README.md",
 	} {
 		t.Run(filepath.Base(name), func(t *testing.T) {
 			path, err := filepath.Abs(name)
@@ -48,6 +49,10 @@ func TestCommands(t *testing.T) {
 			ran, stays := 0, false
 			if name == "LOGS.md" || name == "OPERATING.md" || name == "QUICKSTART-CLUSTER.md" {
 				home.connect, stays = logServers(t, doc, home), name != "OPERATING.md"
+			}
+			if name == "PIPELINES.md" {
+				home.connectServices(t)
+				stays = true
 			}
 			for i, p := range doc.parts {
 				switch {
@@ -79,6 +84,18 @@ func TestCommands(t *testing.T) {
 type surroundings struct {
 	dir, bin string
 	connect  string // server address; empty if there is no cluster
+	env      []string
+}
+
+// connectServices starts a broker, a database, and a server that may connect to them.
+func (s *surroundings) connectServices(t *testing.T) {
+	t.Helper()
+	db, broker := services.StartPostgres(t, "fsync=off"), services.StartKafka(t)
+	c := process.New(t, filepath.Join(s.bin, "rainsql"), process.Options{
+		Servers: 1, Args: []string{"--allow-places", broker.URL + "," + db.URL},
+	})
+	s.connect, s.env = c.Servers[0].Addr(), []string{"KAFKA=" + broker.URL, "DB=" + db.URL}
+	s.bin += string(os.PathListSeparator) + services.PostgresDir(t) // for psql
 }
 
 // write creates the file that a file block describes.
@@ -117,6 +134,7 @@ func shell(p *part, home surroundings) *exec.Cmd {
 		"RAINSQL_CONNECT=" + home.connect, "HOME=" + home.dir, "PATH=" + home.bin + string(os.PathListSeparator) +
 			os.Getenv("PATH"), "TMPDIR=" + os.TempDir(), "LC_ALL=C.UTF-8", "TERM=dumb",
 	}
+	cmd.Env = append(cmd.Env, home.env...)
 	return cmd
 }
 

@@ -28,6 +28,12 @@ var (
 	Streams string
 	//go:embed REMOTE-STORAGE.md
 	RemoteStorage string
+	//go:embed KAFKA.md
+	Kafka string
+	//go:embed POSTGRESQL.md
+	PostgreSQL string
+	//go:embed PIPELINES.md
+	Pipelines string
 	//go:embed CLIENTS.md
 	Clients string
 	//go:embed CONSOLE.md

@@ -92,7 +92,8 @@ func TestEditsThatBreakOutput(t *testing.T) {
 	for _, tc := range []struct{ before, after, want string }{
 		{sums + "EMIT CHANGES INTO 'a.csv'", sums + "SET s = s * 10 EMIT CHANGES INTO 'a.csv'", "would not match"},
 		{sums + "INTO 'a.csv'", sums + "EMIT CHANGES INTO 'b.csv'", "would not match"},
-		{"FROM './n.csv' FOLLOW DISTINCT INTO 'a.csv'", "FROM './n.csv' FOLLOW DISTINCT INTO 'b.csv'", "would lack"},
+		{"FROM './n.csv' FOLLOW DISTINCT INTO 'a.csv'", "FROM './n.csv' FOLLOW DISTINCT INTO 'b.csv'",
+			"would be missing"},
 	} {
 		t.Chdir(t.TempDir())
 		g := &growing{t: t}

@@ -362,7 +362,7 @@ func TestRemoteRefusesThisMachine(t *testing.T) {
 		"FROM 'x.csv'":                                   `file "x.csv" does not exist in the file store|a local file with this name exists; upload it first: rainsql fs put ./x.csv x.csv`,
 		"FROM 'b.csv'":                                   `file "b.csv" does not exist in the file store|did you mean 'a.csv'?`,
 		"FROM 'nothing.like.it.csv'":                     `file "nothing.like.it.csv" does not exist in the file store|use SHOW FILES to list the stored files`,
-		"FROM 'kafka://b/t'":                             `kafka:// is not a supported URL scheme|available names: https, http, s3`,
+		"FROM 'mysql://b/t'":                             `mysql:// is not a supported URL scheme|available names: https, http, s3`,
 		"FROM 'a.csv' TEE INTO './y.csv' FILTER n > 1":   `a query on a cluster can return only one result to this machine, but this query has 2: './y.csv' is a local file|TEE INTO a file in the file store instead, then download it: rainsql fs get NAME y.csv`,
 		"FROM 'a.csv' TEE INTO './y.csv' INTO './z.csv'": `this query has 2`,
 	} {

@@ -129,7 +129,7 @@ func TestExternalTargets(t *testing.T) {
 		"FROM 's3://b/nothing.csv'":                                                     `file "s3://b/nothing.csv" does not exist`,
 		"FROM '" + web + "/a.csv' FOLLOW":                                               "FOLLOW is not supported because the server cannot list files",
 		"FROM './a.csv' FOLLOW INTO '" + web + "/x/' (roll = '1m', format = 'csv')":     "cannot write files to http",
-		"FROM 'kafka://b/t'":                                                            "not a supported URL scheme",
+		"FROM 'mysql://b/t'":                                                            "not a supported URL scheme",
 	} {
 		if _, err := ask(t, e, query); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", query, err)

@@ -92,7 +92,7 @@ func TestJobStatements(t *testing.T) {
 		{
 			text: "CREATE OR REPLACE JOB counts AS " + other, calls: "folder of counts|folder of counts",
 			refused: "job counts cannot resume with the new query: the checkpoint has count(*) BY k, but the query has sum(n) BY k; to start over, run DROP JOB counts and then CREATE JOB" +
-				"\nAlternatively, write ALLOW STATE LOSS before AS, which has these effects:" +
+				"\nAlternatively, add ALLOW STATE LOSS before the AS keyword, which has these effects:" +
 				"\n  the saved state of count(*) BY k is discarded\n  the state of sum(n) BY k starts empty",
 		},
 		{text: "PAUSE JOB counts", calls: "PAUSE counts", told: "job counts is paused; use RESUME JOB to continue"},

@@ -264,7 +264,7 @@ func fetchRule(l *lexer.PeekingLexer) (ast.Verb, error) {
 func parseName(l *lexer.PeekingLexer, to *ast.Name) error {
 	c := &cursor{lex: l}
 	t := *c.peek()
-	if c.isWord("NULL") && c.peek2().Value == "=" { // an option name, as in null = 'NA'
+	if (c.isWord("NULL") || c.isWord("GROUP")) && c.peek2().Value == "=" { // an option name, as in null = 'NA'
 		c.next()
 		*to = ast.Name{Span: c.span(t.Pos), Text: t.Value}
 		return nil

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/sdfs/batchqueue"
 	"github.com/rainsql/rainsql/sdfs/block"
 	"github.com/rainsql/rainsql/sdfs/namespace"
@@ -78,7 +79,7 @@ func acquireLock(cfg Config) (io.Closer, error) {
 	if err := cfg.FS.Mkdir(""); err != nil {
 		return nil, fmt.Errorf("opening the file store: %w", err)
 	}
-	command := strings.Join(append([]string{filepath.Base(os.Args[0])}, os.Args[1:]...), " ")
+	command := secrets.Mask(strings.Join(append([]string{filepath.Base(os.Args[0])}, os.Args[1:]...), " "))
 	const most = 200
 	if len(command) > most {
 		command = command[:most] + "…"

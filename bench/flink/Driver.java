@@ -13,7 +13,8 @@ import org.apache.flink.table.api.TableEnvironment;
  *
  * <p>Each input line is the path of a script. A script consists of lines of the form
  * "SET key=value" or "SINK key=value", an empty line, and SQL statements that are separated by
- * semicolons. The last statement is the query. The driver prints these events:
+ * semicolons. The last statement is the query, and any INSERT statements run in the same job. The
+ * driver prints these events:
  *
  * <pre>
  * &#64;running                the job has been deployed
@@ -52,13 +53,18 @@ public final class Driver {
         var env = TableEnvironment.create(
                 EnvironmentSettings.newInstance().inStreamingMode().withConfiguration(config).build());
         String[] statements = sections[1].split(";");
+        var insert = env.createStatementSet();
         for (int i = 0; i < statements.length - 1; i++) {
-            env.executeSql(statements[i]);
+            if (statements[i].strip().startsWith("INSERT")) {
+                insert.addInsertSql(statements[i]);
+            } else {
+                env.executeSql(statements[i]);
+            }
         }
 
         var totals = BenchSink.resetTotals();
         var descriptor = sink.build();
-        var insert = env.sqlQuery(statements[statements.length - 1]).insertInto(descriptor);
+        insert.add(env.sqlQuery(statements[statements.length - 1]).insertInto(descriptor));
         System.out.println(insert.explain());
         var result = insert.execute().getJobClient().orElseThrow().getJobExecutionResult();
         totals.startNanos.thenRun(() -> System.out.println("@running"));

@@ -100,9 +100,11 @@ class Driver:
 
     def start_job(self, inputs: Path, sink: dict[str, str], unbounded: bool = False) -> None:
         tuning = flink_settings.FOR_LATENCY if unbounded else flink_settings.for_throughput(self.name)
+        self.start_script(tuning, sink, [*table_definitions(inputs, unbounded), load_queries()[self.name]])
+
+    def start_script(self, tuning: dict[str, str], sink: dict[str, str], statements: list[str]) -> None:
         header = [f"SET {key}={value}" for key, value in (tuning | self.settings).items()]
         header += [f"SINK {key}={value}" for key, value in sink.items()]
-        statements = [*table_definitions(inputs, unbounded), load_queries()[self.name]]
         script = self.scratch / "job.sql"
         script.write_text("\n".join(header) + "\n\n" + ";\n".join(statements))
         print(script, file=self.process.stdin, flush=True)

@@ -1,4 +1,4 @@
-# Installs Flink's jars and its Parquet format into the work directory, and compiles the driver.
+# Installs Flink's jars, its Parquet format and its Kafka connector into the work directory, and compiles the driver.
 # pip and Maven use their usual settings, such as PIP_INDEX_URL and settings.xml.
 set -eu
 cd "$(dirname "$0")"
@@ -22,6 +22,7 @@ if ! cat requirements.txt install.sh | cmp -s - work/installed; then
 	ln work/venv/lib/python*/site-packages/pyflink/lib/*.jar work/lib
 	for artifact in \
 		"org.apache.flink:flink-sql-parquet:$(sed -n 's/^apache-flink-libraries==//p' requirements.txt)" \
+		org.apache.flink:flink-sql-connector-kafka:5.0.0-2.2 \
 		org.apache.hadoop:hadoop-client-api:3.4.1 \
 		org.apache.hadoop:hadoop-client-runtime:3.4.1 \
 		commons-logging:commons-logging:1.3.4; do

@@ -27,8 +27,8 @@ type Connectors interface {
 	CheckResources(ctx context.Context, store *sdfs.Store, folder string) []Warning
 }
 
-// addResourceWarnings adds warnings to the jobs that have no progress to report. A paused or failing
-// job still keeps its replication slots.
+// addResourceWarnings adds warnings to the jobs that have no progress to report. A paused or
+// failing job still keeps its replication slots.
 func (s *Supervisor) addResourceWarnings(ctx context.Context, jobs []*api.StreamInfo) {
 	var checks errgroup.Group
 	checks.SetLimit(maxConcurrentChecks)
@@ -37,7 +37,8 @@ func (s *Supervisor) addResourceWarnings(ctx context.Context, jobs []*api.Stream
 	for _, m := range jobs {
 		if m.GetProgress() == nil && s.cfg.Connectors != nil {
 			checks.Go(func() error {
-				m.Warnings = encodeWarnings(s.cfg.Connectors.CheckResources(ctx, s.cfg.Store, state.ContinuousJobFolder(m.GetId())))
+				m.Warnings = encodeWarnings(s.cfg.Connectors.CheckResources(ctx, s.cfg.Store,
+					state.ContinuousJobFolder(m.GetId())))
 				return nil
 			})
 		}

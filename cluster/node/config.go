@@ -116,7 +116,8 @@ type Config struct {
 	// StreamFiles returns the files that a continuous job's query refers to. If it is nil, nothing
 	// prevents two jobs from writing to the same file.
 	StreamFiles func(text string, params map[string]string) continuousjobs.JobFiles
-	// StreamConnectors lets the node check and clean up the other systems that jobs use. It may be nil.
+	// StreamConnectors lets the node check and clean up the other systems that jobs use. It may be
+	// nil.
 	StreamConnectors continuousjobs.Connectors
 	// ServeClients takes over the HTTPListen listener once the node can run queries. It returns a
 	// handler for the requests that the node does not serve itself, and a listener that yields the

@@ -49,7 +49,9 @@ func (n *Node) startQueries(dialer wire.Dialer) {
 		Self: n.selfAsHolder(), Log: n.coord, Client: n.store.client, RunLoop: n.cfg.Streams,
 		ParseFiles: n.cfg.StreamFiles, Store: n.store.files, Logger: n.log,
 		Connectors: n.cfg.StreamConnectors,
-		RunQuery:   func(job uint64) continuousjobs.QueryFunc { return queryclient.NewEpochRunner(n.store.client, job) },
+		RunQuery: func(job uint64) continuousjobs.QueryFunc {
+			return queryclient.NewEpochRunner(n.store.client, job)
+		},
 	})
 	n.stop.push(func() error { q.streams.Close(); return nil })
 	api.RegisterStreamsServer(n.server, &continuousjobs.Service{

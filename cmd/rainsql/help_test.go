@@ -109,7 +109,7 @@ func TestCompletion(t *testing.T) {
 		{[]string{"explain", "--format", ""}, "text json dot " + only},
 		{[]string{"fs", "ls", "--format", ""}, "table csv tsv json jsonl markdown arrow parquet xlsx null " + only},
 		{[]string{"--progress", ""}, "auto on off " + only},
-		{[]string{"--set", "m"}, "memory_limit= :6"},
+		{[]string{"--set", "me"}, "memory_limit= :6"},
 		{[]string{"--param", ""}, only},
 		{[]string{"--data", ""}, ":16"},
 		{[]string{"-f", ""}, files},

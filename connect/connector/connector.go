@@ -161,6 +161,7 @@ func CheckColumnNames(path string, columns types.Schema, o connect.Options) erro
 // retrying after errors of the kinds errkind.Unavailable and errkind.Conflict.
 type StreamWriter interface {
 	Writer
-	// LastDelivery returns the last connect.Delivery.Sequence that was committed for a stream, or 0.
+	// LastDelivery returns the last connect.Delivery.Sequence that was committed for a stream, or
+	// 0.
 	LastDelivery(ctx context.Context, path string, o connect.Options, stream string) (int64, error)
 }

@@ -131,8 +131,9 @@ func (s *settings) explain(err error) error {
 		return slices.ContainsFunc(list, func(one error) bool { return errors.Is(err, one) })
 	}
 	switch {
-	case errors.As(err, new(*kgo.ErrFirstReadEOF)):
-		e.Msg, e.Hint = "the broker closed the connection", "check security.protocol in "+configVariable
+	case errors.As(err, new(*kgo.ErrFirstReadEOF)), errors.Is(err, io.EOF):
+		e.Msg, e.Hint = "the broker closed the connection", "check security.protocol and the credentials in "+
+			configVariable
 		kind = errkind.Unavailable
 	case isOneOf(kerr.SaslAuthenticationFailed, kerr.UnsupportedSaslMechanism, kerr.IllegalSaslState):
 		e.Hint, kind = "check security.protocol, sasl.mechanism and the credentials", errkind.FileDenied

@@ -36,7 +36,9 @@ func (r deliveryRecord) message(stream string) *kgo.Record {
 func producerKey(s *settings, stream string) string { return stream + " " + s.topic + " " + s.key() }
 
 // LastDelivery implements connector.StreamWriter.
-func (c *kafkaConnector) LastDelivery(ctx context.Context, path string, o connect.Options, stream string) (int64, error) {
+func (c *kafkaConnector) LastDelivery(
+	ctx context.Context, path string, o connect.Options, stream string,
+) (int64, error) {
 	s, err := newSettings(path, c.access)
 	if err != nil {
 		return 0, err

@@ -137,7 +137,9 @@ const (
 // sample returns the first messages after the start position, followed by the latest messages, of
 // some partitions.
 func (cl *client) sample(ctx context.Context, b bounds, from offsets) (sample []*kgo.Record, _ error) {
-	partitions := slices.DeleteFunc(b.topic.partitions(), func(id int32) bool { return b.first[id].At >= b.ends[id].At })
+	partitions := slices.DeleteFunc(b.topic.partitions(), func(id int32) bool {
+		return b.first[id].At >= b.ends[id].At
+	})
 	partitions = partitions[:min(len(partitions), sampledPartitions)]
 	each := int64(sampledMessages / 2 / max(1, len(partitions)))
 	var first, latest []offsetRange
@@ -226,7 +228,9 @@ func splitDeclaredColumns(s *settings, columns types.Schema) (rest types.Schema,
 
 // valueColumns returns the columns of the message values. The declared columns change the types of
 // the columns that were found, or add columns.
-func valueColumns(ctx context.Context, s *settings, found decode.Findings, declared types.Schema) (types.Schema, error) {
+func valueColumns(
+	ctx context.Context, s *settings, found decode.Findings, declared types.Schema,
+) (types.Schema, error) {
 	fields := slices.Clone(found.Columns)
 	if len(found.Objects) > 0 {
 		src, err := json.OpenLines(ctx, found.Objects, s.url, connect.Options{OnError: "skip"})

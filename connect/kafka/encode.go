@@ -59,7 +59,9 @@ func newEncoder(s *settings, schema types.Schema, o connect.Options) (e *encoder
 		e.value.lines, err = csv.NewEncoder("csv", schema, connect.Options{Delimiter: o.Delimiter})
 	case "text":
 		if len(schema) > 1 {
-			e.value.columns = slices.DeleteFunc(e.value.columns, func(i int) bool { return slices.Contains(e.key.columns, i) })
+			e.value.columns = slices.DeleteFunc(e.value.columns, func(i int) bool {
+				return slices.Contains(e.key.columns, i)
+			})
 		}
 		if len(e.value.columns) != 1 {
 			err = s.errorf("select one column, or use format json", "format text needs one column besides the key")

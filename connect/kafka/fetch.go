@@ -99,7 +99,10 @@ func (cl *client) fetch(ctx context.Context, topic string, r *offsetRange) (_ []
 		}
 	}
 	if !slices.Equal(t.id[:], r.TopicID) {
-		return nil, &connect.Error{Msg: "the topic was recreated while it was being read", Err: connector.ErrChanged}
+		return nil, &connect.Error{
+			Msg: "the topic was recreated while it was being read", Hint: "run the query again",
+			Err: connector.ErrChanged,
+		}
 	}
 	leader, ok := t.leaders[r.Partition]
 	if !ok || leader < 0 {

@@ -133,8 +133,8 @@ func (f *follower) Next(ctx context.Context) ([]connect.TableSplit, error) {
 			ends[id] = end
 		}
 	}
-	// Each partition gets a share of the epoch in proportion to its backlog, so that the event times
-	// of the partitions advance together.
+	// Each partition gets a share of the epoch in proportion to its backlog, so that the event
+	// times of the partitions advance together.
 	share := float64(min(maxEpochMessages, maxEpochBytes/f.messageBytes)) / float64(max(1, countOffsets(f.at, ends)))
 	f.next = maps.Clone(f.at)
 	for id, end := range ends {
@@ -181,7 +181,8 @@ func (f *follower) checkPosition(ctx context.Context, id int32, b bounds) (ok bo
 		}
 	}
 	if at.At < first.At {
-		err := f.handleLoss("offsets %d to %d of partition %d were deleted before they were read", at.At, first.At-1, id)
+		err := f.handleLoss("offsets %d to %d of partition %d were deleted before they were read",
+			at.At, first.At-1, id)
 		if at.At = first.At; err != nil {
 			return false, err
 		}

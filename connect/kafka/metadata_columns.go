@@ -42,7 +42,9 @@ func metadataFor(fields types.Schema, key types.Type) types.Schema {
 	columns := slices.Clone(metadataColumns)
 	columns[keyColumn].Type = key
 	for i := range columns {
-		for slices.ContainsFunc(fields, func(f types.Field) bool { return strings.EqualFold(f.Name, columns[i].Name) }) {
+		for slices.ContainsFunc(fields, func(f types.Field) bool {
+			return strings.EqualFold(f.Name, columns[i].Name)
+		}) {
 			columns[i].Name = "_" + columns[i].Name
 		}
 	}

@@ -6,8 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -35,6 +38,44 @@ type producer struct {
 	*client
 	timeout   time.Duration
 	delivered deliveryRecord // for a stream, the progress that was last committed
+	outage    outageDetector
+}
+
+// maxOutage is how long a stream's transaction waits for an unreachable broker. Waiting for the
+// transaction timeout instead would hide the cause of the delay for a minute.
+const maxOutage = 5 * time.Second
+
+// An outageDetector cancels a transaction if connections keep failing while no messages are
+// written.
+type outageDetector struct {
+	written atomic.Int64 // number of acknowledged messages
+
+	mu           sync.Mutex
+	cancel       context.CancelCauseFunc // of the latest transaction, or nil
+	failingSince time.Time
+	writtenThen  int64 // the value of the written field at that time
+}
+
+// watch returns a context for a transaction, which also ends if there is an outage.
+func (d *outageDetector) watch(ctx context.Context) context.Context {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	ctx, d.cancel = context.WithCancelCause(ctx)
+	d.failingSince = time.Time{}
+	return ctx
+}
+
+// OnBrokerConnect implements kgo.HookBrokerConnect.
+func (d *outageDetector) OnBrokerConnect(_ kgo.BrokerMetadata, _ time.Duration, _ net.Conn, err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	switch written := d.written.Load(); {
+	case err == nil || d.cancel == nil:
+	case d.failingSince.IsZero() || written != d.writtenThen:
+		d.failingSince, d.writtenThen = time.Now(), written
+	case time.Since(d.failingSince) >= maxOutage:
+		d.cancel(err)
+	}
 }
 
 // newProducer creates the topic if necessary. It returns once any earlier producer with the same ID
@@ -52,7 +93,7 @@ func newProducer(
 	options := []kgo.Opt{
 		kgo.TransactionalID(id), kgo.TransactionTimeout(p.timeout), kgo.ProducerBatchMaxBytes(maxBytes),
 		kgo.MaxBufferedBytes(max(maxBufferedBytes, 2*int(maxBytes))), kgo.MaxBufferedRecords(maxBufferedMessages),
-		kgo.ProducerBatchCompression(codec), kgo.RetryTimeout(5 * time.Second),
+		kgo.ProducerBatchCompression(codec), kgo.RetryTimeout(5 * time.Second), kgo.WithHooks(&p.outage),
 	}
 	if len(o.Key) > 0 {
 		options = append(options, kgo.RecordPartitioner(keyPartitioner()))

@@ -24,6 +24,7 @@ type sink struct {
 	settings  *settings
 	encoder   *encoder
 	producer  *producer         // nil after Commit or Abort
+	outage    *outageDetector   // of the producer
 	delivery  *connect.Delivery // nil for a bounded query
 
 	rows, bytes int64 // received by Write
@@ -59,6 +60,7 @@ func (c *kafkaConnector) NewSink(
 	if err != nil {
 		return nil, s.explain(err)
 	}
+	out.outage = &out.producer.outage
 	return out, nil
 }
 
@@ -92,12 +94,17 @@ func (s *sink) begin() error {
 	// The broker aborts the transaction at this deadline, so there is no point in waiting longer.
 	s.transaction, s.cancel = context.WithTimeoutCause(s.ctx, s.producer.timeout, errkind.Unavailable.Errorf(
 		"the transaction did not finish within transaction.timeout.ms (%v)", s.producer.timeout))
+	if s.delivery != nil { // only a stream retries
+		s.transaction = s.outage.watch(s.transaction)
+	}
 	return s.producer.BeginTransaction()
 }
 
 func (s *sink) recordResult(_ *kgo.Record, err error) {
 	if err != nil {
 		s.failure.CompareAndSwap(nil, new(err))
+	} else {
+		s.outage.written.Add(1)
 	}
 }
 

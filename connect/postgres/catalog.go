@@ -77,8 +77,8 @@ func parseNames(array string) (names []string) {
 type column struct {
 	Name string
 	Type types.Type // the type that the column has unless the query declares another
-	// OID is the PostgreSQL type of the column or, for a LIST, of its elements. A domain is replaced
-	// by its base type.
+	// OID is the PostgreSQL type of the column or, for a LIST, of its elements. A domain is
+	// replaced by its base type.
 	OID      uint32
 	Modifier int32
 }

@@ -84,7 +84,8 @@ func (tx *transaction) checkFollowedTable(ctx context.Context, r connector.Follo
 				WHERE oid <> $1)))`
 	names, _ := json.Marshal(append([]string{}, neededColumns(r)...)) // cannot fail for strings
 	var generated string
-	if err := tx.queryValues(ctx, sql, []string{t.oid, string(names)}, &generated, &found.version.Contents); err != nil {
+	if err := tx.queryValues(ctx, sql, []string{t.oid, string(names)}, &generated,
+		&found.version.Contents); err != nil {
 		return nil, err
 	}
 	if generated != "" {

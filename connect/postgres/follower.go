@@ -78,7 +78,9 @@ func (f *follower) Next(context.Context) ([]connect.TableSplit, error) {
 		f.taken, f.next = 1, first.after
 		return first.snapshot, nil
 	}
-	split := connect.TableSplit{Partition: items[0].table, Data: slices.Clone(f.header), ReplacesTable: items[0].replaces}
+	split := connect.TableSplit{
+		Partition: items[0].table, Data: slices.Clone(f.header), ReplacesTable: items[0].replaces,
+	}
 	for _, it := range items {
 		if f.taken > 0 && (split.ReplacesTable || it.replaces || len(split.Data)+len(it.rows) > maxEpochBytes) {
 			break

@@ -18,8 +18,8 @@ import (
 
 // A builder builds a column from values in PostgreSQL's text format.
 type builder interface {
-	// add appends a value, which is nil for NULL. It appends nothing and returns false if the column
-	// cannot hold the value exactly.
+	// add appends a value, which is nil for NULL. It appends nothing and returns false if the
+	// column cannot hold the value exactly.
 	add(value []byte) bool
 	// truncate removes all but the first rows.
 	truncate(rows int)

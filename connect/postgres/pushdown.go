@@ -80,7 +80,8 @@ func selectStatement(
 func (info sourceInfo) condition(c column, cond connect.Condition) []string {
 	name := quoteName(c.Name)
 	operator := map[connect.Comparison]string{
-		connect.Equal: "=", connect.Less: "<", connect.LessEqual: "<=", connect.Greater: ">", connect.GreaterEqual: ">=",
+		connect.Equal: "=", connect.Less: "<", connect.LessEqual: "<=", connect.Greater: ">",
+		connect.GreaterEqual: ">=",
 	}[cond.Op]
 	switch literal, ok := info.literal(c, cond.Value); {
 	case c.Type.Kind == types.Json: // JSON null is NULL in rainsql
@@ -99,7 +100,8 @@ func (info sourceInfo) condition(c column, cond connect.Condition) []string {
 // The dates that rainsql and PostgreSQL write in the same way, in days since 1970.
 const firstPlainDay, lastPlainDay = -719_162, 2_932_896
 
-// literal returns a value of a connect.Condition in SQL, if PostgreSQL can compare it with a column.
+// literal returns a value of a connect.Condition in SQL, if PostgreSQL can compare it with a
+// column.
 func (info sourceInfo) literal(c column, value any) (_ string, ok bool) {
 	typed := func(value []byte, name string) string { return name + " '" + string(value) + "'" }
 	switch v := value.(type) {

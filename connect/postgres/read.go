@@ -35,7 +35,8 @@ func (c *postgresConnector) Open(_ context.Context, path string, o connect.Optio
 	if err != nil {
 		return nil, err
 	}
-	if len(o.Splits) == 0 || slices.ContainsFunc(o.KnownColumns, func(f types.Field) bool { return !canParse(f.Type) }) {
+	if len(o.Splits) == 0 ||
+		slices.ContainsFunc(o.KnownColumns, func(f types.Field) bool { return !canParse(f.Type) }) {
 		return nil, errkind.Internal.New("internal: invalid scan of a PostgreSQL table")
 	}
 	read := func(

@@ -23,11 +23,11 @@ import (
 const (
 	tickInterval  = 200 * time.Millisecond
 	checkInterval = 5 * time.Second // for the catalog, and for showing the server that we are alive
-	// progressInterval is how often the position of an idle table is checkpointed. Without that, the
-	// slot would keep the WAL of all other tables.
+	// progressInterval is how often the position of an idle table is checkpointed. Without that,
+	// the slot would keep the WAL of all other tables.
 	progressInterval = 10 * time.Second
-	// maxStall is how long a job keeps its connection while its queue is full. The server cannot shut
-	// down while a connection has unconfirmed changes.
+	// maxStall is how long a job keeps its connection while its queue is full. The server cannot
+	// shut down while a connection has unconfirmed changes.
 	maxStall   = 30 * time.Second
 	maxSilence = 3 * time.Minute
 )
@@ -67,7 +67,8 @@ func (r *receiver) run(ctx context.Context) error {
 			return err
 		}
 		deadline := time.Now().Add(tickInterval)
-		if err := errors.Join(socket.SetReadDeadline(deadline), socket.SetWriteDeadline(deadline.Add(maxSilence))); err != nil {
+		if err := errors.Join(socket.SetReadDeadline(deadline),
+			socket.SetWriteDeadline(deadline.Add(maxSilence))); err != nil {
 			return err
 		}
 		for isFull := false; !isFull && time.Now().Before(deadline); _, _, isFull = r.queue.followerState() {
@@ -114,7 +115,9 @@ func (r *receiver) tick(ctx context.Context) (isDrained bool, _ error) {
 		case time.Since(stalled) > maxStall && !r.isTemporary:
 			return false, errReconnect
 		}
-		if err := r.queue.waitUntil(ctx, time.After(time.Second), func() bool { return !r.queue.isFull() }); err != nil {
+		if err := r.queue.waitUntil(ctx, time.After(time.Second), func() bool {
+			return !r.queue.isFull()
+		}); err != nil {
 			return false, err
 		}
 	}
@@ -213,7 +216,8 @@ func (r *receiver) handleKeepalive(ctx context.Context, data []byte) error {
 	if !m.ReplyRequested {
 		return nil
 	}
-	r.saveProgress()                                                // a server that is shutting down waits until everything is confirmed
+	// a server that is shutting down waits until everything is confirmed
+	r.saveProgress()
 	if err := backoff.Sleep(ctx, 10*time.Millisecond); err != nil { // such a server asks again immediately
 		return err
 	}
@@ -261,7 +265,9 @@ func (r *receiver) handleRelation(ctx context.Context, m *pglogrepl.RelationMess
 	}
 	r.relationID, r.width, r.positions = m.RelationID, len(m.Columns), make([]int, len(r.columns))
 	for i, name := range r.columns {
-		r.positions[i] = slices.IndexFunc(m.Columns, func(c *pglogrepl.RelationMessageColumn) bool { return c.Name == name })
+		r.positions[i] = slices.IndexFunc(m.Columns, func(c *pglogrepl.RelationMessageColumn) bool {
+			return c.Name == name
+		})
 		if r.positions[i] < 0 {
 			return gapError{fmt.Sprintf("some changes lack column %q", name)}
 		}

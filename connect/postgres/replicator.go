@@ -198,7 +198,8 @@ func (r *replicator) connect(ctx context.Context) error {
 		return err
 	}
 	r.queue.update(func() {
-		r.queue.notices = append(r.queue.notices, secrets.Mask(r.settings.url)+": reading the table again, because "+gap)
+		r.queue.notices = append(r.queue.notices,
+			secrets.Mask(r.settings.url)+": reading the table again, because "+gap)
 	})
 	return nil
 }
@@ -210,7 +211,8 @@ func (r *replicator) openConnection(ctx context.Context) error {
 	}
 	cfg.RuntimeParams["replication"] = "database"
 	if r.conn, err = pgconn.ConnectConfig(ctx, cfg); hasCode(err, insufficientPrivilege) {
-		e := r.settings.errorf("run ALTER ROLE "+quoteName(cfg.User)+" REPLICATION", "FOLLOW requires a replication role")
+		e := r.settings.errorf("run ALTER ROLE "+quoteName(cfg.User)+" REPLICATION",
+			"FOLLOW requires a replication role")
 		e.Err = errkind.FileDenied.Wrap(err)
 		return e
 	} else if err != nil {

@@ -86,7 +86,9 @@ func (c *postgresConnector) ReleaseResource(ctx context.Context, path, resource 
 	if err != nil {
 		return err
 	}
-	err = c.inTransaction(ctx, s, beginReading, func(tx *transaction) error { return tx.dropSlot(ctx, slotName(resource)) })
+	err = c.inTransaction(ctx, s, beginReading, func(tx *transaction) error {
+		return tx.dropSlot(ctx, slotName(resource))
+	})
 	if hasCode(err, undefinedDatabase) { // its slots were dropped with it
 		return nil
 	}

@@ -81,14 +81,16 @@ func (u *upsert) checkUniqueKeys(ctx context.Context, tx *transaction) error {
 	if err != nil || len(results) == 0 || len(results[0].Rows) == 0 {
 		return err
 	}
-	return tx.settings.errorf("add LIMIT 1 BY "+strings.Join(u.key, ", ")+" before INTO to keep the first row for each key",
+	return tx.settings.errorf("add LIMIT 1 BY "+strings.Join(u.key, ", ")+
+		" before INTO to keep the first row for each key",
 		"different rows have the key %.200s", results[0].Rows[0][0])
 }
 
 // statements returns the statements that apply the last row of each key.
 func (u *upsert) statements() (list []string) {
 	key, names := quoteNames("", u.key), quoteNames("", u.names)
-	latest := fmt.Sprintf("(SELECT DISTINCT ON (%[1]s) * FROM %[2]s ORDER BY %[1]s, rainsql_row DESC) AS s", key, u.staging)
+	latest := fmt.Sprintf("(SELECT DISTINCT ON (%[1]s) * FROM %[2]s ORDER BY %[1]s, rainsql_row DESC) AS s",
+		key, u.staging)
 	remove := "DELETE FROM " + u.target + " AS t USING " + latest + " WHERE "
 	oldKey, newKey := "("+quoteNames("t.", u.key)+")", "("+quoteNames("s.", u.key)+")"
 	if u.hasDeletions {

@@ -153,7 +153,7 @@ var completions = []struct{ name, text, want string }{
 	{"the type of one", "FROM './signs.csv' (columns = (id IN▮",
 		"INT INTERVAL INT16 INT2 INT32 INT4 INT64 INT8 INTEGER"},
 
-	{"settings", "SET ▮", "parallelism memory_limit time_limit row_limit timezone checkpoint_interval priority"},
+	{"settings", "SET ▮", "parallelism memory_limit time_limit row_limit timezone checkpoint_interval outbox_limit max_rejected_percent priority"},
 	{"SET within a pipeline", "FROM './signs.csv' SET ▮", "id Category \"odd name\" posted"},
 	{"what can be shown", "SHOW ▮", "FILES FUNCTIONS SETTINGS NODES JOBS TASKS"},
 	{"a format of EXPLAIN", "EXPLAIN (format = ▮", "'text' 'json' 'dot' …"},

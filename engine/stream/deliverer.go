@@ -34,7 +34,8 @@ type deliverer struct {
 	writer connector.StreamWriter
 	store  *places.Store
 	stream string // see connect.Delivery
-	// isWhole is set if each file holds the whole result, so that only the latest must be delivered.
+	// isWhole is set if each file holds the whole result, so that only the latest must be
+	// delivered.
 	isWhole bool
 	// replacesFirst is set if the first delivery replaces the contents of the target.
 	replacesFirst bool
@@ -188,7 +189,8 @@ func (d *deliverer) run(ctx context.Context, firstEpoch int64) (err error) {
 			continue
 		}
 		d.position, failures = unknownPosition, failures+1
-		_ = backoff.Sleep(ctx, backoff.Exponential(failures-1, 50*time.Millisecond, 5*time.Second)) // see the loop condition
+		// see the loop condition
+		_ = backoff.Sleep(ctx, backoff.Exponential(failures-1, 50*time.Millisecond, 5*time.Second))
 	}
 	return context.Cause(ctx)
 }

@@ -56,9 +56,10 @@ func structName(n *ast.Name) string {
 	return fieldName(n)
 }
 
-// optionName formats an option name. The option null needs no quotes even though NULL is reserved.
+// optionName formats an option name. The options null and group need no quotes, although those
+// words are reserved.
 func optionName(n *ast.Name) string {
-	if strings.EqualFold(n.Text, "null") {
+	if strings.EqualFold(n.Text, "null") || strings.EqualFold(n.Text, "group") {
 		return n.Text
 	}
 	return name(n)

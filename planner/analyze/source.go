@@ -99,9 +99,6 @@ func (a *Analyzer) bindSourceRows(s *ast.Source) *boundTable {
 	}
 	if s.Trailing != nil {
 		a.errorf(s.Trailing, "", "REJECTS INTO is specified more than once")
-	} else if s.Rejects != nil && s.Path == nil && s.Stdin == nil {
-		a.errorf(s.Rejects, "put it directly after the path, inside the subquery or LET",
-			"REJECTS INTO only applies to paths and URLs")
 	}
 	if s.Ordinality && s.Call == nil {
 		a.errorf(s, "",

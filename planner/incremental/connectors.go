@@ -26,7 +26,9 @@ func (c *converter) convertChangelog(n *logical.FollowTable, d demand) relation 
 	if !replacesTable(r.node) {
 		weight := c.newWeight()
 		sign := expr.MustBuild(expr.NewCase([]expr.When{{If: isDeleted, Then: integer(-1)}}, integer(1)))
-		changes := &logical.Project{Input: r.node, Items: append(passed(cols), logical.Item{Column: weight, Expr: sign})}
+		changes := &logical.Project{
+			Input: r.node, Items: append(passed(cols), logical.Item{Column: weight, Expr: sign}),
+		}
 		table.Rule, table.From[0].Node, table.From[0].Weight = logical.Update, changes, &weight
 	}
 	out.timeline = timeline{}

@@ -43,5 +43,6 @@ func (n *Tee) describe() string {
 	if n.Divert != nil {
 		verb = "rejects"
 	}
-	return fmt.Sprintf("%s into '%s' (%s) [%s]", verb, n.Target.Path, n.Target.Options.Format, strings.Join(n.Names, ", "))
+	return fmt.Sprintf("%s into '%s' (%s) [%s]",
+		verb, n.Target.Path, n.Target.Options.Format, strings.Join(n.Names, ", "))
 }

@@ -105,7 +105,8 @@ func (f *Ops) Restore(ctx context.Context, args []string) error {
 			o.Skip = func(name string) bool { return isClusterFile(name, o.Pattern) }
 		} else if f.RestoreJobs != nil {
 			o.Skip = func(name string) bool { // a restored job must not share the original's replication slot
-				return strings.HasPrefix(name, "system/jobs/local/") || strings.HasPrefix(name, "system/jobs/resources/")
+				return strings.HasPrefix(name, "system/jobs/local/") ||
+					strings.HasPrefix(name, "system/jobs/resources/")
 			}
 		}
 		line := f.startTransferLine("restore", -1)

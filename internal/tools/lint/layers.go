@@ -85,6 +85,7 @@ func layers() (*analysis.Analyzer, error) {
 			Allow: []string{
 				module + "/sdfs", module + "/internal/errkind", module + "/internal/persistent",
 				module + "/internal/vfs", module + "/internal/strictcbor", module + "/internal/lru",
+				module + "/internal/secrets",
 			},
 			Deny: map[string]string{
 				module: "the file store must not depend on the query engine",

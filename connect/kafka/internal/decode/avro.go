@@ -197,7 +197,9 @@ func newAvroRecord(n, latest *avro.SchemaNode) avroNode {
 	}
 	for _, f := range later {
 		if f.HasDefault && !slices.Contains(columns.Names(), f.Name) {
-			fields = append(fields, avroField{avroNode: newAvroNode(&f.Type, nil), name: f.Name, byDefault: defaultOf(f)})
+			fields = append(fields, avroField{
+				avroNode: newAvroNode(&f.Type, nil), name: f.Name, byDefault: defaultOf(f),
+			})
 		}
 	}
 	return avroNode{types.StructOf(columns...), formatAs(func(dst []byte, values map[string]any) []byte {

@@ -82,7 +82,9 @@ func (d *Decoder) isKeyChanged(before, after json.RawMessage) bool {
 	}
 	old, _ := parseObject(before) // the syntax was checked with the envelope
 	now, _ := parseObject(after)
-	return slices.ContainsFunc(d.keyFields, func(name string) bool { return !bytes.Equal(old.find(name), now.find(name)) })
+	return slices.ContainsFunc(d.keyFields, func(name string) bool {
+		return !bytes.Equal(old.find(name), now.find(name))
+	})
 }
 
 // cutConnectSchema splits a message of Kafka Connect's JSON converter. It returns nil if the

@@ -20,8 +20,8 @@ import (
 type codec interface {
 	// appendJSON appends a message as a JSON value.
 	appendJSON(dst, payload []byte) ([]byte, error)
-	// columnType returns the type of a message, or of the schema's first message type if the payload
-	// is nil. It returns the NULL type if that is unknown.
+	// columnType returns the type of a message, or of the schema's first message type if the
+	// payload is nil. It returns the NULL type if that is unknown.
 	columnType(payload []byte) types.Type
 }
 
@@ -77,7 +77,10 @@ func (d *Decoder) parseSchema(ctx context.Context, ref schemaRef) (any, error) {
 	}
 	parsed, err := s.parse()
 	if err != nil {
-		return nil, &connect.Error{File: d.Registry.url, Msg: fmt.Sprintf("cannot parse schema %v: %.300v", ref, err)}
+		return nil, &connect.Error{
+			File: d.Registry.url, Msg: fmt.Sprintf("cannot parse schema %v: %.300v", ref, err),
+			Hint: "check that every schema that it imports is registered as a reference",
+		}
 	}
 	return parsed, nil
 }

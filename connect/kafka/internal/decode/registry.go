@@ -113,7 +113,8 @@ func (r *Registry) call(ctx context.Context, request func() error) error {
 		err := request()
 		e, isResponse := errors.AsType[*sr.ResponseError](err)
 		if errors.As(err, new(*net.OpError)) && !errors.Is(err, external.ErrNotAllowed) && r.hasResponded() ||
-			isResponse && (e.StatusCode >= http.StatusInternalServerError || e.StatusCode == http.StatusTooManyRequests) {
+			isResponse && (e.StatusCode >= http.StatusInternalServerError ||
+				e.StatusCode == http.StatusTooManyRequests) {
 			kind, err = errkind.Unavailable, &external.TemporaryError{Err: err}
 		}
 		return false, err
@@ -121,7 +122,10 @@ func (r *Registry) call(ctx context.Context, request func() error) error {
 	if err == nil {
 		return nil
 	}
-	return &connect.Error{File: r.url, Msg: fmt.Sprintf("cannot read from the schema registry: %.300v", err), Err: kind.Wrap(err)}
+	return &connect.Error{
+		File: r.url, Msg: fmt.Sprintf("cannot read from the schema registry: %.300v", err), Err: kind.Wrap(err),
+		Hint: "check the registry's URL and credentials",
+	}
 }
 
 // hasResponded reports whether the registry has ever returned a schema. If not, its URL is probably
@@ -182,7 +186,10 @@ func (r *Registry) addReferences(
 			continue
 		}
 		if seen[ref.Name] = true; len(seen) > maxReferences {
-			return &connect.Error{File: r.url, Msg: fmt.Sprintf("a schema has more than %d references", maxReferences)}
+			return &connect.Error{
+				File: r.url, Msg: fmt.Sprintf("a schema has more than %d references", maxReferences),
+				Hint: "merge some of the referenced schemas",
+			}
 		}
 		var found sr.SubjectSchema
 		err := r.call(ctx, func() (err error) {

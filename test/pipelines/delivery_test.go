@@ -1,0 +1,181 @@
+package pipelines
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"net"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/rainsql/rainsql/test/services"
+)
+
+// A target is a topic or a table that receives a column n.
+type target struct {
+	url     string
+	service interface {
+		Kill()
+		Start()
+	}
+	numbers func() string // returns the sorted values
+}
+
+func forEachTarget(t *testing.T, test func(*testing.T, target)) {
+	t.Run("Kafka", func(t *testing.T) {
+		t.Parallel()
+		k := services.StartKafka(t)
+		test(t, target{k.URL + "/numbers", k, func() string {
+			return sorted(strings.NewReplacer(`{"n":`, "", "}", "").Replace(texts(k.Consume(t, "numbers"))))
+		}})
+	})
+	t.Run("PostgreSQL", func(t *testing.T) {
+		t.Parallel()
+		db := services.StartPostgres(t)
+		test(t, target{db.URL + "/numbers", db, func() string {
+			rows, _ := db.Try("SELECT n FROM numbers") // the job may not have created the table yet
+			return sorted(rows)
+		}})
+	})
+}
+
+// A counter appends consecutive numbers to the file numbers.csv in the store.
+type counter struct {
+	user
+	written string
+	next    int
+}
+
+func (c *counter) add(count int) {
+	c.t.Helper()
+	c.run(fmt.Sprintf("FROM range(%d, %d) TRANSFORM value AS n INTO 'numbers.csv' (mode = 'append')", c.next, c.next+count))
+	for range count {
+		c.written, c.next = c.written+fmt.Sprintln(c.next), c.next+1
+	}
+}
+
+func TestTargetOutage(t *testing.T) {
+	t.Parallel()
+	forEachTarget(t, func(t *testing.T, to target) {
+		u, cluster := newCluster(t, 1, []string{to.url})
+		c := counter{user: u}
+		c.add(10)
+		u.run("SET outbox_limit = '10KB'; CREATE JOB copy AS FROM 'numbers.csv' FOLLOW INTO '" + to.url + "'")
+		await(t, sorted(c.written), to.numbers)
+
+		to.service.Kill()
+		c.add(5000)
+		u.awaitOutput("job show copy", "the outbox for "+to.url+" is full")
+		u.awaitOutput("status", "copy", to.url+" is behind", "connection refused")
+		c.add(10)
+		u.awaitOutput("job show copy", "rows 5010 read")
+		cluster.Servers[0].Kill()
+		cluster.Servers[0].Start()
+		to.service.Start()
+		await(t, sorted(c.written), to.numbers)
+
+		c.add(10)
+		u.run("DROP JOB copy DRAIN")
+		u.awaitRows("SELECT count(*) FROM system.files WHERE name LIKE '%outbox%'", "0")
+		await(t, sorted(c.written), to.numbers)
+	})
+}
+
+// A replyDropper accepts connections. It closes a connection instead of sending the reply to a
+// commit, until it has done so the given number of times.
+type replyDropper struct {
+	net.Listener
+	isCommit       func(request []byte) bool
+	dropped, limit atomic.Int32
+}
+
+func newReplyDropper(t *testing.T, isCommit func([]byte) bool) *replyDropper {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	check(t, err)
+	t.Cleanup(func() { _ = l.Close() })
+	return &replyDropper{Listener: l, isCommit: isCommit}
+}
+
+func (d *replyDropper) Accept() (net.Conn, error) {
+	conn, err := d.Listener.Accept()
+	return &droppingConn{Conn: conn, dropper: d}, err
+}
+
+type droppingConn struct {
+	net.Conn
+	dropper  *replyDropper
+	isDoomed atomic.Bool
+}
+
+func (c *droppingConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if c.dropper.dropped.Load() < c.dropper.limit.Load() && c.dropper.isCommit(p[:n]) {
+		c.isDoomed.Store(true)
+	}
+	return n, err
+}
+
+func (c *droppingConn) Write(p []byte) (int, error) {
+	if c.isDoomed.Load() {
+		c.dropper.dropped.Add(1)
+		return 0, errors.Join(net.ErrClosed, c.Close())
+	}
+	return c.Conn.Write(p)
+}
+
+// forward relays each connection to a server.
+func (d *replyDropper) forward(address string) {
+	relay := func(to, from net.Conn) {
+		_, _ = io.Copy(to, from)
+		_ = to.Close()
+	}
+	for client, err := d.Accept(); err == nil; client, err = d.Accept() {
+		if server, err := net.Dial("tcp", address); err == nil {
+			go relay(server, client)
+			go relay(client, server)
+		}
+	}
+}
+
+// TestLostCommitReply checks that rows are not delivered again if their commit succeeded.
+func TestLostCommitReply(t *testing.T) {
+	t.Parallel()
+	test := func(t *testing.T, d *replyDropper, url string, drops int32) {
+		u, _ := newCluster(t, 1, []string{url})
+		c := counter{user: u}
+		c.add(10)
+		u.run("CREATE JOB copy AS FROM 'numbers.csv' FOLLOW INTO '" + url + "'")
+		numbers := func() string { return sorted(u.rows("FROM '" + url + "'")) }
+		await(t, sorted(c.written), numbers)
+		d.limit.Store(drops)
+		c.add(10)
+		await(t, "true", func() string { return fmt.Sprint(d.dropped.Load() > 0) })
+		c.add(10)
+		await(t, sorted(c.written), numbers)
+	}
+	t.Run("Kafka", func(t *testing.T) {
+		t.Parallel()
+		// kfake reads the length of a request separately, so the rest starts with its type.
+		d := newReplyDropper(t, func(request []byte) bool {
+			return bytes.HasPrefix(request, []byte{0, byte(kmsg.EndTxn)})
+		})
+		broker, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.DefaultNumPartitions(1),
+			kfake.ListenFn(func(string, string) (net.Listener, error) { return d, nil }))
+		check(t, err)
+		t.Cleanup(broker.Close)
+		test(t, d, "kafka://"+d.Addr().String()+"/numbers", math.MaxInt32) // the client itself retries for a while
+	})
+	t.Run("PostgreSQL", func(t *testing.T) {
+		t.Parallel()
+		db := services.StartPostgres(t)
+		d := newReplyDropper(t, func(request []byte) bool { return bytes.HasSuffix(request, []byte("COMMIT\x00")) })
+		go d.forward(db.Addr)
+		test(t, d, "postgres://test@"+d.Addr().String()+"/postgres/numbers", 1)
+	})
+}
