@@ -42,8 +42,8 @@ class Pipeline:
 PIPELINES = [
     Pipeline(
         "filter",
-        "FILTER bidder % 10 = 0 TRANSFORM auction, bidder, price, channel, dateTime",
-        "SELECT auction, bidder, price, channel, `dateTime` FROM bid WHERE MOD(bidder, 10) = 0",
+        "FILTER price % 10 = 0 TRANSFORM auction, bidder, price, channel, dateTime",
+        "SELECT auction, bidder, price, channel, `dateTime` FROM bid WHERE MOD(price, 10) = 0",
         "auction BIGINT, bidder BIGINT, price BIGINT, channel STRING, `dateTime` TIMESTAMP_LTZ(3)",
         "auction INT, bidder INT, price INT, channel STRING, dateTime TIMESTAMP",
     ),

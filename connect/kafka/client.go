@@ -33,6 +33,7 @@ const maxBatchBytes = 256 << 20
 type client struct {
 	*kgo.Client
 	topics map[string]*topicInfo // cache for fetch requests
+	memory *fetchMemory
 }
 
 // topicInfo is the metadata of a topic.
@@ -50,13 +51,15 @@ func newClient(s *settings, more ...kgo.Opt) (*client, error) {
 	if err != nil {
 		return nil, err
 	}
-	options = append(options, kgo.RetryTimeout(time.Second), kgo.MetadataMinAge(250*time.Millisecond),
+	memory := &fetchMemory{}
+	options = append(options, kgo.WithPools(memory), kgo.RetryTimeout(time.Second),
+		kgo.MetadataMinAge(250*time.Millisecond),
 		kgo.MaxDecompressBatchBytes(maxBatchBytes))
 	cl, err := kgo.NewClient(append(options, more...)...)
 	if err != nil {
 		return nil, s.errorf("", "invalid settings: %v", err)
 	}
-	return &client{cl, map[string]*topicInfo{}}, nil
+	return &client{cl, map[string]*topicInfo{}, memory}, nil
 }
 
 // withClient calls a function with a client that nobody else is using.

@@ -153,7 +153,7 @@ func (cl *client) sample(ctx context.Context, b bounds, from offsets) (sample []
 		count, bytes := int64(0), 0
 		err := cl.readRange(ctx, b.topic.name, r, func(records []*kgo.Record) error {
 			for _, m := range records {
-				sample, count, bytes = append(sample, m), count+1, bytes+len(m.Value)
+				sample, count, bytes = append(sample, cloneMessage(m)), count+1, bytes+len(m.Value)
 				if count >= each || bytes >= sampleBytes/2/len(partitions) {
 					return connect.ErrEnough
 				}
@@ -165,6 +165,16 @@ func (cl *client) sample(ctx context.Context, b bounds, from offsets) (sample []
 		}
 	}
 	return sample, nil
+}
+
+func cloneMessage(m *kgo.Record) *kgo.Record {
+	clone := &kgo.Record{
+		Partition: m.Partition, Offset: m.Offset, Key: slices.Clone(m.Key), Value: slices.Clone(m.Value),
+	}
+	for _, h := range m.Headers {
+		clone.Headers = append(clone.Headers, kgo.RecordHeader{Key: strings.Clone(h.Key), Value: slices.Clone(h.Value)})
+	}
+	return clone
 }
 
 // newTable determines the columns of a topic.

@@ -63,7 +63,7 @@ func countOffsets(from, to offsets) (n int64) {
 }
 
 // readRange calls a function with the committed messages of a range, in order, until that function
-// returns an error.
+// returns an error. The messages are valid only during the call.
 func (cl *client) readRange(ctx context.Context, topic string, r offsetRange, visit func([]*kgo.Record) error) error {
 	for r.From < r.To {
 		var records []*kgo.Record
@@ -112,9 +112,11 @@ func (cl *client) fetch(ctx context.Context, topic string, r *offsetRange) (_ []
 	if err != nil {
 		return nil, fmt.Errorf("partition %d: %w", r.Partition, err)
 	}
+	cl.memory.reset()
 	decompressor, _ := cl.OptValue(kgo.WithDecompressor).(kgo.Decompressor)
 	part, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{
 		Offset: r.From, IsolationLevel: kgo.ReadCommitted(), Topic: topic, Partition: r.Partition,
+		Pools: []kgo.Pool{cl.memory},
 	}, raw, decompressor, nil)
 	if part.Err == nil && next <= r.From { // a new leader may not know yet that the range is committed
 		part.Err = kerr.OffsetNotAvailable

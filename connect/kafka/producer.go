@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"net"
 	"slices"
 	"strings"
@@ -92,7 +93,7 @@ func newProducer(
 	p := &producer{timeout: time.Duration(millis) * time.Millisecond}
 	options := []kgo.Opt{
 		kgo.TransactionalID(id), kgo.TransactionTimeout(p.timeout), kgo.ProducerBatchMaxBytes(maxBytes),
-		kgo.MaxBufferedBytes(max(maxBufferedBytes, 2*int(maxBytes))), kgo.MaxBufferedRecords(maxBufferedMessages),
+		kgo.MaxBufferedRecords(math.MaxInt32), // see waitForRoom
 		kgo.ProducerBatchCompression(codec), kgo.RetryTimeout(5 * time.Second), kgo.WithHooks(&p.outage),
 	}
 	if len(o.Key) > 0 {
@@ -110,6 +111,15 @@ func newProducer(
 		return nil, err
 	}
 	return p, nil
+}
+
+// waitForRoom limits the messages that are not acknowledged yet. At its own limit, franz-go would
+// admit one message at a time, which is about ten times slower.
+func (p *producer) waitForRoom(ctx context.Context) error {
+	if p.BufferedProduceBytes() < maxBufferedBytes && p.BufferedProduceRecords() < maxBufferedMessages {
+		return nil
+	}
+	return p.Flush(ctx)
 }
 
 func (p *producer) initTransactions(ctx context.Context) error {

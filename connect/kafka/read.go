@@ -99,7 +99,20 @@ type row struct {
 
 // convert yields the rows of some messages.
 func (r *reader) convert(records []*kgo.Record) error {
-	r.lines, r.rows = r.lines[:0], r.rows[:0]
+	for some := range slices.Chunk(records, maxConvertedMessages) {
+		if err := r.convertChunk(some); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *reader) convertChunk(records []*kgo.Record) error {
+	size := len(records)
+	for _, m := range records {
+		size += len(m.Value)
+	}
+	r.lines, r.rows = slices.Grow(r.lines[:0], size), slices.Grow(r.rows[:0], len(records))
 	readsKey := slices.ContainsFunc(r.scan.Columns, func(c connect.Column) bool { return c.Index == keyColumn })
 	for _, m := range records {
 		lines, rows := len(r.lines), len(r.rows)
@@ -117,6 +130,10 @@ func (r *reader) convert(records []*kgo.Record) error {
 	}
 	return r.parse()
 }
+
+// maxConvertedMessages keeps the intermediate form of the messages small enough for the CPU's
+// cache.
+const maxConvertedMessages = 4096
 
 // add appends the rows of a message.
 func (r *reader) add(m *kgo.Record, readsKey bool) (err error) {

@@ -79,7 +79,8 @@ func (s *sink) Write(cols []arrow.Array, rows int) error {
 		s.bytes += int64(len(messages[i].Key) + len(messages[i].Value))
 		s.producer.Produce(s.transaction, &messages[i], done)
 	}
-	err = s.firstFailure()
+	waited := s.producer.waitForRoom(s.transaction)
+	err = cmp.Or(s.firstFailure(), waited)
 	if err == nil && s.delivery != nil && time.Since(s.began) > s.producer.timeout/4 {
 		err = s.commit(deliveryRecord{Epoch: s.delivery.Previous, Rows: s.rows})
 	}

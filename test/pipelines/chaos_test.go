@@ -14,6 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/rainsql/rainsql/cluster/queryclient"
 	"github.com/rainsql/rainsql/test/clusters/process"
 	"github.com/rainsql/rainsql/test/services"
 )
@@ -63,11 +64,14 @@ func TestChaos(t *testing.T) {
 	load.Wait()
 	check(t, producer.Flush(t.Context()))
 
-	began := time.Now()
+	began, cluster := time.Now(), queryclient.ContinuousJobs{Client: c.Client()}
 	for name := range jobs {
 		u.run("DROP JOB " + name + " DRAIN")
 	}
-	await(t, "", func() string { return u.rows("FROM system.jobs FILTER kind = 'continuous'") })
+	await(t, "[] <nil>", func() string {
+		list, err := cluster.List(t.Context())
+		return fmt.Sprint(list.GetJobs(), err)
+	})
 	t.Logf("the jobs were drained in %v", time.Since(began).Round(time.Second))
 
 	input := k.Consume(t, "orders")

@@ -1,0 +1,68 @@
+package kafka
+
+import (
+	"github.com/klauspost/compress/s2"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// fetchMemory holds the messages of a client's latest fetch. Reusing it saves about a quarter of
+// the time that reading takes. It needs no lock, because only the client's current user fetches.
+type fetchMemory struct {
+	bytes   slab[byte]
+	records slab[kgo.Record]
+}
+
+// Limits on the memory that a client keeps between fetches.
+const (
+	maxKeptBytes   = 16 << 20
+	maxKeptRecords = 64 << 10
+)
+
+// reset invalidates the messages of the previous fetch.
+func (m *fetchMemory) reset() {
+	clear(m.records.items)
+	m.bytes.reset(maxKeptBytes)
+	m.records.reset(maxKeptRecords)
+}
+
+// GetDecompressBytes implements kgo.PoolDecompressBytes. The size is only a hint.
+func (m *fetchMemory) GetDecompressBytes(compressed []byte, codec kgo.CompressionCodecType) []byte {
+	const typicalRatio = 6
+	size, err := s2.DecodedLen(compressed)
+	if codec != kgo.CodecSnappy || err != nil || size < len(compressed)/2 { // the Java client adds a header
+		size = typicalRatio * len(compressed)
+	}
+	return m.bytes.take(size)
+}
+
+// GetRecords implements kgo.PoolRecords.
+func (m *fetchMemory) GetRecords(n int) []kgo.Record { return m.records.take(n) }
+
+// PutDecompressBytes implements kgo.PoolDecompressBytes.
+func (*fetchMemory) PutDecompressBytes([]byte) {}
+
+// PutRecords implements kgo.PoolRecords.
+func (*fetchMemory) PutRecords([]kgo.Record) {}
+
+// A slab hands out consecutive parts of one array.
+type slab[T any] struct {
+	items     []T // the parts that are in use
+	requested int
+}
+
+// take returns nil if the array is too small, in which case franz-go allocates the memory.
+func (s *slab[T]) take(n int) []T {
+	used := len(s.items)
+	if s.requested += n; used+n > cap(s.items) {
+		return nil
+	}
+	s.items = s.items[:used+n]
+	return s.items[used : used : used+n]
+}
+
+func (s *slab[T]) reset(limit int) {
+	if cap(s.items) < min(s.requested, limit) {
+		s.items = make([]T, 0, min(2*s.requested, limit))
+	}
+	s.items, s.requested = s.items[:0], 0
+}
