@@ -135,7 +135,8 @@ type Scan struct {
 	Count     bool             // only the row count is needed, so a batch without columns may be of any size
 	Alloc     memory.Allocator // allocates the column buffers
 	Counts    Counts           // shares split counts between processes; nil if this process reads all splits
-	// Reject is called for each row that on_error = 'skip' drops. It may be nil.
+	// Reject is called for each row that on_error = 'skip' drops. It may be nil. If it is set, a
+	// reader may return batches without rows or columns; see RejectCounter.
 	Reject func(Reject)
 }
 

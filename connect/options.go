@@ -164,6 +164,8 @@ type Reading struct {
 	// Dates maps each column with non-ISO 8601 dates to the name of its text.DateSpelling.
 	Dates   map[string]string `json:"dates,omitempty"`
 	Written *TextLayout       `json:"written,omitempty"` // layout of a CSV file that is read as a stream
+	// the ID of the registered schema that determines a topic's columns
+	Schema string `json:"schema,omitempty"`
 }
 
 // ErrGuess indicates that later rows contradict what was inferred from the sample. Replanning with

@@ -31,3 +31,23 @@ func RejectPseudos() types.Schema {
 func (e *Error) Reason() string {
 	return (&Error{Column: e.Column, Msg: e.Msg}).Error()
 }
+
+// A RejectCounter decides when a reader must return an empty batch, which lets its consumer write
+// the rejected rows. A source without valid rows would otherwise pile them up in memory.
+type RejectCounter struct{ bytes int }
+
+// Add counts a row.
+func (c *RejectCounter) Add(row Reject) {
+	const overhead = 100
+	c.bytes += len(row.Text) + len(row.Reason) + overhead
+}
+
+// TakeIfDue reports whether enough rows have been counted, and resets the counter if so.
+func (c *RejectCounter) TakeIfDue() bool {
+	const maxBytes = 1 << 20
+	if c.bytes < maxBytes {
+		return false
+	}
+	c.bytes = 0
+	return true
+}

@@ -32,7 +32,7 @@ var notShown = []string{
 	"disks.ErrStopped", "streamtest.TypeError", "streamtest.ErrInvalid", // used only in tests
 	"aggregate did not resolve to a function call", "cannot add up a column of Arrow", // these indicate invalid plans
 	"scan.Fault", "recast.Error", "functions.RowError", "functions.HintError", "functions.ErrStopped", "expr.FuncError",
-	"connect.Error", "decode.InvalidError", "manual.NotFoundError",
+	"connect.Error", "connector.ErrRowRefused", "decode.InvalidError", "manual.NotFoundError",
 }
 
 // selfEvident lists messages that describe an invalid function argument, and so need no hint.

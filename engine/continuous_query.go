@@ -106,6 +106,7 @@ func (s *Session) runContinuousQuery(ctx context.Context, q *analyze.Query, host
 		Text: s.text, Params: s.params, Remote: cfg.Remote, Interval: s.epochInterval(), Alloc: cfg.Alloc,
 		Now: cfg.Now, PreviewBytes: cfg.previewBytes, MemoryLimit: s.memoryLimit(), TimeZone: s.timeZone(),
 	}
+	env.IsReadOnly = cfg.StoreOnly || s.forbidden.changes != ""
 	env.OutboxLimit, _ = setting.ParseSize(s.settings["outbox_limit"]) // 0 if it is not set
 	env.MaxRejectedPercent, _ = strconv.ParseFloat(cmp.Or(s.settings["max_rejected_percent"], "5"), 64)
 	if j := s.job; j != nil {

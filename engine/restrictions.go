@@ -3,6 +3,8 @@ package engine
 import (
 	"fmt"
 
+	"github.com/rainsql/rainsql/connect/connector"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
@@ -30,6 +32,16 @@ func (cat *catalog) checkMayRunPrograms() error {
 
 func (cat *catalog) checkMayChange() error {
 	return cat.refuseFor(cat.session.forbidden.changes)
+}
+
+// checkMayRunRemoteCode returns an error if a read-only session would send code to another system.
+func (cat *catalog) checkMayRunRemoteCode(scans []connector.BoundedScan) error {
+	for _, s := range scans {
+		if option := registry.Lookup(s.Path).CodeOption; option != "" && s.Options.Custom[option] != "" {
+			return cat.checkMayChange()
+		}
+	}
+	return nil
 }
 
 // checkMayAdminister returns an error if the session may not change tables, views or jobs directly.

@@ -150,6 +150,9 @@ func (s *Session) runGraph(
 	begin := time.Now()
 	scans := boundedScans(g)
 	o.keepsRejects = slices.ContainsFunc(scans, func(s connector.BoundedScan) bool { return s.Options.KeepsRejects })
+	if err := cat.checkMayRunRemoteCode(scans); err != nil {
+		return o, err
+	}
 	release, err := cat.opener.TakeSnapshots(ctx, scans)
 	defer release()
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/alecthomas/participle/v2/lexer"
 
+	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/parser/lex"
 )
@@ -192,7 +193,7 @@ func quoteToken(s string) string { return `"` + clip(s) + `"` }
 func clip(s string) string {
 	const most = 40
 	var kept []rune
-	for word := range strings.FieldsSeq(s) {
+	for word := range strings.FieldsSeq(secrets.Mask(s)) {
 		if len(kept) > 0 {
 			kept = append(kept, ' ')
 		}

@@ -17,6 +17,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/external"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // A Driver describes a connector to the registry.
@@ -28,6 +29,9 @@ type Driver struct {
 	// capability is set. An option without a field in connect.Options is passed in Options.Custom.
 	SourceOptions, SinkOptions []string
 	Formats                    []string // the values of the format option, for completion
+	// CodeOption names a source option whose value the system executes, so that it can have side
+	// effects. It may be empty.
+	CodeOption string
 	// ExplainScan describes the work that a scan pushes down to the system, for EXPLAIN. It may be
 	// nil.
 	ExplainScan func(o connect.Options, schema types.Schema, scan connect.Scan) string
@@ -155,6 +159,26 @@ func CheckColumnNames(path string, columns types.Schema, o connect.Options) erro
 		}
 	}
 	return nil
+}
+
+// ErrRowRefused is wrapped by the error for a row that a target does not accept. If a stream's
+// target has on_error = 'skip', its sink must omit such rows instead, and implement RowSkipper.
+var ErrRowRefused = errkind.BadInput.New("the target does not accept a row")
+
+// A RowSkipper is a sink that can omit rows.
+type RowSkipper interface {
+	// SkippedRows returns the number of omitted rows, and the error for the last one.
+	SkippedRows() (int64, error)
+}
+
+// SkipsRows evaluates the on_error option of a target.
+func SkipsRows(path string, o connect.Options) (bool, error) {
+	if o.OnError == "" || o.OnError == "fail" || o.OnError == "skip" {
+		return o.OnError == "skip", nil
+	}
+	return false, &connect.Error{
+		File: path, Msg: "invalid option on_error = '" + o.OnError + "'", Hint: "use 'fail' or 'skip'",
+	}
 }
 
 // A StreamWriter is a Writer that streams can write to, through their outbox. A stream keeps

@@ -32,6 +32,10 @@ type FollowRequest struct {
 	// The remaining fields apply only to connectors that are not file-based.
 	Job    string   // name of the job that the stream runs as, or ""
 	Needed []string // the columns that the query reads
+	// Wait reports why Follow has not returned yet. It may be called only during Follow.
+	Wait func(reason string)
+	// IsReadOnly indicates that the follower must leave nothing behind in the source system.
+	IsReadOnly bool
 	// Resource is a unique ID under which a job may create something in the source system. It is
 	// set only for a ResourceOwner, and is the same whenever the job restarts.
 	Resource string

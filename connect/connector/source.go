@@ -47,18 +47,31 @@ func (s *source) Splits(int64) (list []connect.Split, _ error) {
 
 func (s *source) Open(ctx context.Context, split connect.Split, scan connect.Scan) (connect.Reader, error) {
 	scan.BatchRows = cmp.Or(scan.BatchRows, vec.MaxBatchRows)
-	r := &reader{ctx: ctx, split: split, scan: scan}
-	r.next, r.stop = iter.Pull2(s.read(ctx, s.splits[split.Ordinal], scan, &r.stats))
+	ctx, cancel := context.WithCancel(ctx)
+	r := &reader{ctx: ctx, cancel: cancel, split: split, scan: scan}
+	r.next, r.stop = iter.Pull2(func(yield func(*connect.Batch, error) bool) {
+		if reject := scan.Reject; reject != nil {
+			var rejected connect.RejectCounter
+			scan.Reject = func(row connect.Reject) {
+				reject(row)
+				if rejected.Add(row); rejected.TakeIfDue() && !yield(&connect.Batch{}, nil) {
+					cancel() // the reader has been closed
+				}
+			}
+		}
+		s.read(ctx, s.splits[split.Ordinal], scan, &r.stats)(yield)
+	})
 	return r, nil
 }
 
 type reader struct {
-	ctx   context.Context
-	split connect.Split
-	scan  connect.Scan
-	next  func() (*connect.Batch, error, bool)
-	stop  func()
-	stats connect.Stats
+	ctx    context.Context
+	cancel context.CancelFunc
+	split  connect.Split
+	scan   connect.Scan
+	next   func() (*connect.Batch, error, bool)
+	stop   func()
+	stats  connect.Stats
 }
 
 func (r *reader) Next() (*connect.Batch, error) {
@@ -71,6 +84,8 @@ func (r *reader) Next() (*connect.Batch, error) {
 	case !ok:
 		r.stats.Bytes = r.split.Length
 		return nil, io.EOF
+	case b.Rows == 0 && b.Columns == nil:
+		return b, nil
 	}
 	for i, c := range r.scan.Columns {
 		switch {
@@ -93,5 +108,6 @@ func (r *reader) Stats() connect.Stats { return r.stats }
 
 func (r *reader) Close() error {
 	r.stop()
+	r.cancel()
 	return nil
 }

@@ -120,7 +120,8 @@ func allows(entry, address string) bool {
 	}
 	dir := strings.TrimSuffix(e.Path, "/")
 	isBelow := func(p string) bool { return p == dir || strings.HasPrefix(p, dir+"/") }
-	// Web servers and some object stores resolve "..", but S3 itself does not, so the path must be
-	// under the prefix in both interpretations.
-	return dir == "" || isBelow(path.Clean("/"+a.Path)) && (a.Scheme != "s3" || isBelow(a.Path))
+	// Web servers resolve "..". Some object stores do too, but S3 itself and databases do not, so
+	// their paths must be under the prefix in both interpretations.
+	isWeb := a.Scheme == "http" || a.Scheme == "https"
+	return dir == "" || isBelow(path.Clean("/"+a.Path)) && (isWeb || isBelow(a.Path))
 }

@@ -143,7 +143,7 @@ func (s *settings) explain(err error) error {
 	case isOneOf(kerr.TopicAuthorizationFailed, kerr.TransactionalIDAuthorizationFailed):
 		e.Hint, kind = "see 'rainsql help kafka permissions'", errkind.FileDenied
 	case isOneOf(kerr.MessageTooLarge, kerr.RecordListTooLarge):
-		e.Hint = "raise max.request.size in " + configVariable + ", and the topic's max.message.bytes"
+		e.Hint = messageSizeHint
 	case isOneOf(kerr.ProducerFenced, kerr.InvalidProducerEpoch, kerr.InvalidTxnState, kerr.TransactionAbortable,
 		kerr.ConcurrentTransactions, kerr.UnknownProducerID, kerr.InvalidProducerIDMapping):
 		e.Hint, kind = "if the transaction took too long, raise transaction.timeout.ms", errkind.Conflict

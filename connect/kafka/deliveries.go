@@ -4,12 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/rainsql/rainsql/connect"
-	"github.com/rainsql/rainsql/internal/backoff"
 )
 
 // deliveriesTopic holds a deliveryRecord for each stream, keyed by the stream's ID. A consumer
@@ -88,14 +86,7 @@ func (cl *client) readDelivery(ctx context.Context, stream string) (last deliver
 	if err != nil {
 		return last, err
 	}
-	ends, err := cl.listOffsets(ctx, topic, logEnd)
-	for try := 0; err == nil; try++ {
-		var stable offsets
-		if stable, err = cl.listOffsets(ctx, topic, stableEnd); err != nil || countOffsets(stable, ends) == 0 {
-			break
-		}
-		err = backoff.Sleep(ctx, backoff.Exponential(try, 5*time.Millisecond, time.Second))
-	}
+	ends, err := cl.waitForStableEnd(ctx, topic)
 	for id := 0; err == nil && id < len(ends); id++ {
 		r := offsetRange{topic.id[:], int32(id), first[int32(id)].At, ends[int32(id)].At}
 		err = cl.readRange(ctx, deliveriesTopic, r, func(records []*kgo.Record) (err error) {

@@ -18,11 +18,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Notes that Describe adds to the custom options.
-const (
-	messageBytesNote = "_message_bytes" // average size of a message
-	schemaNote       = "_schema"        // see decode.Config.Latest
-)
+// messageBytesNote is the custom option in which Describe records the average size of a message.
+const messageBytesNote = "_message_bytes"
 
 const defaultMessageBytes = 256
 
@@ -194,7 +191,10 @@ func (c *kafkaConnector) newTable(
 	if err != nil {
 		return nil, err
 	}
-	o.Custom[schemaNote] = found.Latest
+	o.Reading = &connect.Reading{Schema: found.Latest}
+	if earlier != nil && earlier.Reading != nil && !earlier.Edited {
+		o.Reading = earlier.Reading // the saved columns have the names of this schema
+	}
 	declared, keyType, err := splitDeclaredColumns(s, o.Columns)
 	if err != nil {
 		return nil, err
@@ -262,8 +262,11 @@ func valueColumns(
 	case len(fields) > 0:
 		return fields, nil
 	case found.Invalid != nil:
-		return nil, s.errorf("set the format option to one of "+strings.Join(decode.Formats, ", "),
-			"cannot determine the columns: %v", found.Invalid)
+		hint := "set the format option to one of " + strings.Join(decode.Formats, ", ")
+		if e, ok := errors.AsType[*decode.InvalidError](found.Invalid); ok {
+			hint = cmp.Or(e.Hint, hint)
+		}
+		return nil, s.errorf(hint, "cannot determine the columns: %v", found.Invalid)
 	}
 	return nil, s.errorf("declare them with (columns = (name TYPE, …))",
 		"cannot determine the columns, because the topic has no messages")

@@ -79,6 +79,9 @@ func (c *kafkaConnector) CheckTarget(path string, o connect.Options, columns typ
 		return o, err
 	}
 	o.Format = formatPrefix + cmp.Or(strings.TrimSuffix(formatOf(o), "l"), "json")
+	if _, err := connector.SkipsRows(path, o); err != nil {
+		return o, err
+	}
 	if _, err := delimiterOf(s, o); err != nil || columns == nil {
 		return o, err
 	}

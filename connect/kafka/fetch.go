@@ -113,11 +113,15 @@ func (cl *client) fetch(ctx context.Context, topic string, r *offsetRange) (_ []
 		return nil, fmt.Errorf("partition %d: %w", r.Partition, err)
 	}
 	cl.memory.reset()
-	decompressor, _ := cl.OptValue(kgo.WithDecompressor).(kgo.Decompressor)
+	decompressor := &limitedDecompressor{}
+	decompressor.Decompressor, _ = cl.OptValue(kgo.WithDecompressor).(kgo.Decompressor)
 	part, next := kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{
 		Offset: r.From, IsolationLevel: kgo.ReadCommitted(), Topic: topic, Partition: r.Partition,
 		Pools: []kgo.Pool{cl.memory},
 	}, raw, decompressor, nil)
+	if errors.Is(part.Err, errFetchIsLarge) { // the remaining batches are fetched again
+		part.Err = nil
+	}
 	if part.Err == nil && next <= r.From { // a new leader may not know yet that the range is committed
 		part.Err = kerr.OffsetNotAvailable
 	}

@@ -1,6 +1,8 @@
 package kafka
 
 import (
+	"errors"
+
 	"github.com/klauspost/compress/s2"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -65,4 +67,21 @@ func (s *slab[T]) reset(limit int) {
 		s.items = make([]T, 0, min(2*s.requested, limit))
 	}
 	s.items, s.requested = s.items[:0], 0
+}
+
+var errFetchIsLarge = errors.New("the fetch has been cut short")
+
+// A limitedDecompressor stops after maxKeptBytes, because a small fetch can expand a thousandfold.
+type limitedDecompressor struct {
+	kgo.Decompressor
+	bytes int
+}
+
+func (d *limitedDecompressor) Decompress(src []byte, codec kgo.CompressionCodecType) ([]byte, error) {
+	if d.bytes >= maxKeptBytes {
+		return nil, errFetchIsLarge
+	}
+	out, err := d.Decompressor.Decompress(src, codec)
+	d.bytes += len(out)
+	return out, err
 }

@@ -62,6 +62,10 @@ func (c *kafkaConnector) Follow(ctx context.Context, r connector.FollowRequest) 
 	if _, isSet := o.Custom["group"]; !isSet && r.Job != "" {
 		group = "rainsql-" + r.Job
 	}
+	if r.IsReadOnly && group != "" {
+		r.Notice("this session is not allowed to report its progress to consumer group " + group)
+		group = ""
+	}
 	if err == nil {
 		f.watcher, err = startWatcher(ctx, s, b, group)
 	}
@@ -96,7 +100,8 @@ func (f *follower) findStart(ctx context.Context, r connector.FollowRequest, b b
 func (f *follower) checkSameTopic(id []byte, now *topicInfo) error {
 	hasID := func(id []byte) bool { return len(bytes.Trim(id, "\x00")) > 0 }
 	if hasID(id) && !bytes.Equal(id, now.id[:]) {
-		if err := f.handleLoss("the topic has been deleted and created again"); err != nil {
+		if err := f.handleLoss("the topic has been deleted and created again, " +
+			"or the URL now names another cluster"); err != nil {
 			return err
 		}
 		f.at = offsets{}

@@ -32,7 +32,7 @@ var Driver = connector.Driver{
 	SourceOptions: []string{
 		"format", "columns", "on_error", "key", "delete", "delimiter", "start", "group", "registry", "on_data_loss",
 	},
-	SinkOptions: []string{"format", "key", "delete", "delimiter"},
+	SinkOptions: []string{"format", "key", "delete", "delimiter", "on_error"},
 	Formats:     decode.Formats,
 	New: func(access external.Access) connector.Connector {
 		c := &kafkaConnector{access: access, registries: map[string]*decode.Registry{}}

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr/text"
+	"github.com/rainsql/rainsql/internal/backoff"
 )
 
 // An offset is a position in a partition, with the leader epoch in which it was observed. The epoch
@@ -73,6 +75,20 @@ func (cl *client) listOffsets(ctx context.Context, t *topicInfo, q offsetQuery) 
 		failure = kerr.LeaderNotAvailable
 	}
 	return found, failure
+}
+
+// waitForStableEnd returns the current ends of a topic, once the transactions before them have
+// ended.
+func (cl *client) waitForStableEnd(ctx context.Context, t *topicInfo) (offsets, error) {
+	ends, err := cl.listOffsets(ctx, t, logEnd)
+	for try := 0; err == nil; try++ {
+		var stable offsets
+		if stable, err = cl.listOffsets(ctx, t, stableEnd); err != nil || countOffsets(stable, ends) == 0 {
+			break
+		}
+		err = backoff.Sleep(ctx, backoff.Exponential(try, 5*time.Millisecond, time.Second))
+	}
+	return ends, err
 }
 
 // bounds holds the range of readable offsets in each partition of a topic.

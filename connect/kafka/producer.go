@@ -19,6 +19,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/connector"
+	"github.com/rainsql/rainsql/internal/human"
 )
 
 // Default transaction timeouts. If a writer is killed, consumers cannot read past its messages for
@@ -38,6 +40,7 @@ const (
 type producer struct {
 	*client
 	timeout   time.Duration
+	maxBytes  int            // of a batch of messages
 	delivered deliveryRecord // for a stream, the progress that was last committed
 	outage    outageDetector
 }
@@ -90,7 +93,7 @@ func newProducer(
 	if err := cmp.Or(badTimeout, badSize, badCodec); err != nil {
 		return nil, err
 	}
-	p := &producer{timeout: time.Duration(millis) * time.Millisecond}
+	p := &producer{timeout: time.Duration(millis) * time.Millisecond, maxBytes: int(maxBytes)}
 	options := []kgo.Opt{
 		kgo.TransactionalID(id), kgo.TransactionTimeout(p.timeout), kgo.ProducerBatchMaxBytes(maxBytes),
 		kgo.MaxBufferedRecords(math.MaxInt32), // see waitForRoom
@@ -120,6 +123,30 @@ func (p *producer) waitForRoom(ctx context.Context) error {
 		return nil
 	}
 	return p.Flush(ctx)
+}
+
+// checkSize returns an error if a message does not fit in a batch.
+func (p *producer) checkSize(m *kgo.Record) error {
+	const batchOverhead = 512 // an upper bound, which includes the name of the topic
+	if size := len(m.Key) + len(m.Value); size > p.maxBytes-batchOverhead {
+		return &connect.Error{
+			Msg: "a message of " + human.Bytes(int64(size)) + " is too large", Hint: messageSizeHint,
+			Err: connector.ErrRowRefused,
+		}
+	}
+	return nil
+}
+
+const messageSizeHint = "raise max.request.size in " + configVariable + ", and the topic's max.message.bytes"
+
+// waitUntilReadable waits briefly for a committed transaction to become visible, which happens
+// after the broker has acknowledged it. The transactions of other producers can delay this.
+func (p *producer) waitUntilReadable(ctx context.Context, topic string) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	if t := p.topics[topic]; t != nil {
+		_, _ = p.waitForStableEnd(ctx, t) // the messages are committed regardless
+	}
 }
 
 func (p *producer) initTransactions(ctx context.Context) error {

@@ -214,6 +214,8 @@ func (r *reader) parse() (err error) {
 			return nil
 		} else if err != nil {
 			return err
+		} else if b.Rows == 0 {
+			continue
 		}
 		var rows []row
 		rows, rest = keptRows(rest, vec.Values[int64](b.Columns[0]))

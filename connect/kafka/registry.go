@@ -14,7 +14,10 @@ import (
 
 // decodeConfig returns the configuration for decoding the messages of a topic.
 func (c *kafkaConnector) decodeConfig(s *settings, o connect.Options) (cfg decode.Config, err error) {
-	cfg = decode.Config{Format: formatOf(o), Topic: s.topic, Latest: o.Custom[schemaNote], Key: o.Key}
+	cfg = decode.Config{Format: formatOf(o), Topic: s.topic, Key: o.Key}
+	if o.Reading != nil {
+		cfg.Latest = o.Reading.Schema
+	}
 	if cfg.Declared, _, err = splitDeclaredColumns(s, o.Columns); err != nil {
 		return cfg, err
 	}

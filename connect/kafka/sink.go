@@ -30,6 +30,10 @@ type sink struct {
 	rows, bytes int64 // received by Write
 	skipped     int64 // leading rows that an earlier attempt has committed
 
+	skipsRows   bool
+	refused     int64
+	lastRefusal error
+
 	// The remaining fields belong to the open transaction.
 	began       time.Time // zero if no transaction is open
 	transaction context.Context
@@ -45,7 +49,7 @@ func (c *kafkaConnector) NewSink(
 	if err != nil {
 		return nil, err
 	}
-	out := &sink{ctx: ctx, connector: c, settings: s, delivery: o.Delivery}
+	out := &sink{ctx: ctx, connector: c, settings: s, delivery: o.Delivery, skipsRows: o.OnError == "skip"}
 	if out.encoder, err = newEncoder(s, schema, o); err != nil {
 		return nil, err
 	}
@@ -76,6 +80,12 @@ func (s *sink) Write(cols []arrow.Array, rows int) error {
 	}
 	done := s.recordResult
 	for i := range messages {
+		if err := s.producer.checkSize(&messages[i]); err != nil && s.skipsRows {
+			s.refused, s.lastRefusal = s.refused+1, err
+			continue
+		} else if err != nil {
+			return s.settings.explain(err)
+		}
 		s.bytes += int64(len(messages[i].Key) + len(messages[i].Value))
 		s.producer.Produce(s.transaction, &messages[i], done)
 	}
@@ -145,6 +155,7 @@ func (s *sink) Commit() error {
 		if err := s.commit(deliveryRecord{}); err != nil {
 			return s.settings.explain(err)
 		}
+		s.producer.waitUntilReadable(s.ctx, s.settings.topic)
 		s.producer.Close()
 		s.producer = nil
 		return nil
@@ -181,6 +192,9 @@ func (s *sink) Abort() error {
 	s.producer = nil
 	return nil
 }
+
+// SkippedRows implements connector.RowSkipper.
+func (s *sink) SkippedRows() (int64, error) { return s.refused, s.lastRefusal }
 
 // Bytes implements connect.Sink.
 func (s *sink) Bytes() int64 { return s.bytes }

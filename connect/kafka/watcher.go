@@ -239,7 +239,7 @@ func (w *watcher) warnings(at offsets) (list []connector.Warning) {
 		const minBacklog = 1000 // a short backlog is about to be read
 		if p, ok := at[id]; ok && !isAtRisk && first > w.started[id].At && end-p.At > max(minBacklog, 4*(p.At-first)) {
 			isAtRisk = true
-			warn("increase the topic's retention", "partition %d is about to delete messages that were not read", id)
+			warn("increase the topic's retention", "retention is about to delete unread messages in partition %d", id)
 		}
 	}
 	return list

@@ -213,7 +213,7 @@ type partitionedReader struct {
 // Next returns the next batch, with the columns of the table.
 func (r *partitionedReader) Next() (*connect.Batch, error) {
 	b, err := r.Reader.Next()
-	if err != nil || len(r.scan.Columns) == 0 {
+	if err != nil || len(r.scan.Columns) == 0 || b.Rows == 0 {
 		return b, err
 	}
 	have := b.Columns

@@ -75,7 +75,7 @@ type reader struct {
 // Next returns the next batch, with the columns of the table.
 func (r *reader) Next() (*connect.Batch, error) {
 	b, err := r.Reader.Next()
-	if err == nil && r.fill != nil {
+	if err == nil && r.fill != nil && b.Rows > 0 {
 		b.Columns = r.fill(b.Columns, b.Rows)
 	}
 	return b, err

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/hex"
 	"fmt"
+	"math"
 	"strings"
 	"time"
 
@@ -36,13 +37,23 @@ func sqlType(t types.Type) string {
 // A formatter appends a value that is not NULL in PostgreSQL's text format.
 type formatter func(dst []byte, col arrow.Array, i int) []byte
 
-// newFormatter returns the formatter for writing values of type t to a column.
-func newFormatter(t types.Type, to column) formatter {
-	switch isJSON := to.Type.Kind == types.Json; {
-	case t.Kind == types.List && to.Type.Kind == types.List:
-		return arrayFormatter(newFormatter(*t.Elem, column{Type: *to.Type.Elem}))
+// newFormatter returns the formatter for writing values of type t to a column of another type. The
+// zone argument is the session's time zone.
+func newFormatter(t, to types.Type, zone *text.Zone) formatter {
+	switch isJSON := to.Kind == types.Json; {
+	case t.Kind == types.List && to.Kind == types.List:
+		return arrayFormatter(newFormatter(*t.Elem, *to.Elem, zone))
 	case t.Kind == types.Json, isJSON && t.Kind != types.String: // a string is parsed, as by a cast
 		return text.AppendJSON
+	case t.IsNumeric() && to.IsInt(): // PostgreSQL does not accept 2.0 as an integer
+		return func(dst []byte, col arrow.Array, i int) []byte {
+			start := len(dst)
+			dst = text.AppendValue(dst, col, i)
+			if whole, fraction, _ := bytes.Cut(dst[start:], []byte{'.'}); len(bytes.Trim(fraction, "0")) == 0 {
+				return dst[:start+len(whole)]
+			}
+			return dst
+		}
 	case t.Kind == types.Bytes:
 		return func(dst []byte, col arrow.Array, i int) []byte {
 			return hex.AppendEncode(append(dst, `\x`...), vec.ValueAt(col, i).([]byte))
@@ -53,31 +64,48 @@ func newFormatter(t types.Type, to column) formatter {
 			return fmt.Appendf(dst, "%+d mons %+d days %+d microseconds", v.Months, v.Days, v.Nanoseconds/1000)
 		}
 	case t.IsTemporal():
-		return func(dst []byte, col arrow.Array, i int) []byte { return appendTime(dst, t.Kind, col, i) }
+		return timeFormatter(t.Kind, to.Kind, zone)
 	}
 	return text.AppendValue
 }
 
-// appendTime appends a date or timestamp. A TIMESTAMP is written in UTC, whatever the session's
-// time zone, so that a column without a time zone gets the same value from every query.
-func appendTime(dst []byte, kind types.Kind, col arrow.Array, i int) []byte {
-	var day arrow.Date32
-	var micros int64
-	if kind == types.Date {
-		day = vec.Values[arrow.Date32](col)[i]
-	} else {
-		at := int64(vec.Values[arrow.Timestamp](col)[i])
-		micros = (at%microsPerDay + microsPerDay) % microsPerDay
-		day = arrow.Date32((at - micros) / microsPerDay)
+// timeFormatter formats dates and timestamps. It converts between instants and local times as a
+// cast in rainsql would, because PostgreSQL would use another time zone or ignore the offset.
+func timeFormatter(from, to types.Kind, zone *text.Zone) formatter {
+	return func(dst []byte, col arrow.Array, i int) []byte {
+		var at arrow.Timestamp
+		if from != types.Date {
+			at = vec.Values[arrow.Timestamp](col)[i]
+		} else if day := vec.Values[arrow.Date32](col)[i]; to == types.Timestamp && max(day, -day) < maxDay {
+			at = arrow.Timestamp(day) * microsPerDay
+		} else {
+			return appendTime(dst, day, "")
+		}
+		converted, ok, suffix := at, true, ""
+		switch {
+		case from == types.Timestamp && (to == types.Datetime || to == types.Date):
+			converted, ok = zone.Wall(at)
+		case from == types.Timestamp:
+			suffix = "+00"
+		case to == types.Timestamp:
+			converted, ok = zone.Moment(at)
+			suffix = "+00"
+		}
+		if ok { // otherwise the value is too large for PostgreSQL too
+			at = converted
+		}
+		micros := (at%microsPerDay + microsPerDay) % microsPerDay
+		clock := time.UnixMicro(int64(micros)).UTC().Format(" 15:04:05.999999")
+		return appendTime(dst, arrow.Date32((at-micros)/microsPerDay), clock+suffix)
 	}
+}
+
+// maxDay is the first day, counted from 1970, that a timestamp cannot represent safely.
+const maxDay = math.MaxInt64/microsPerDay - 1
+
+func appendTime(dst []byte, day arrow.Date32, clock string) []byte {
 	dst, isBC := bytes.CutSuffix(text.AppendDate(dst, day), []byte(" (BC)"))
-	if kind != types.Date {
-		dst = time.UnixMicro(micros).UTC().AppendFormat(dst, " 15:04:05.999999")
-	}
-	if kind == types.Timestamp {
-		dst = append(dst, "+00"...)
-	}
-	if isBC {
+	if dst = append(dst, clock...); isBC {
 		dst = append(dst, " BC"...)
 	}
 	return dst

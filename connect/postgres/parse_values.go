@@ -3,7 +3,6 @@ package postgres
 import (
 	"bytes"
 	"encoding/hex"
-	"math"
 	"strconv"
 	"unicode/utf8"
 
@@ -102,7 +101,7 @@ func parseTimestamp(b []byte) (arrow.Timestamp, bool) {
 	}
 	day, ok := parseDate(date)
 	micros, isClock := text.ParseTimestamp(append([]byte("1970-01-01 "), clock...))
-	return arrow.Timestamp(day)*microsPerDay + micros, ok && isClock && max(day, -day) < math.MaxInt64/microsPerDay-1
+	return arrow.Timestamp(day)*microsPerDay + micros, ok && isClock && max(day, -day) < maxDay
 }
 
 // A valueBuilder collects the values of a column whose values have a fixed size.

@@ -36,7 +36,8 @@ var Driver = connector.Driver{
 	Schemes:       []string{"postgres", "postgresql"},
 	Capabilities:  connector.Capabilities{Shared: true, Keyed: true},
 	SourceOptions: []string{"query", "columns", "on_error", "parallel", "publication"},
-	SinkOptions:   []string{"key", "delete", "mode"},
+	SinkOptions:   []string{"key", "delete", "mode", "on_error"},
+	CodeOption:    "query",
 	ExplainScan:   explainScan,
 	New: func(access external.Access) connector.Connector {
 		c := &postgresConnector{access: access}

@@ -21,7 +21,17 @@ func explainScan(o connect.Options, schema types.Schema, scan connect.Scan) stri
 	if err != nil || isChangelog(o) {
 		return "snapshot, then logical replication"
 	}
-	return "PostgreSQL runs " + selectStatement(info, schema, scan, selectedColumns(scan, false), "…", nil)
+	return "PostgreSQL runs " + selectStatement(info, schema, pushableScan(o, scan),
+		selectedColumns(scan, false), "…", nil)
+}
+
+// pushableScan removes the conditions that do not refer to the values in PostgreSQL: those on the
+// deletion flag, and NULL tests that on_error = 'null' can make true.
+func pushableScan(o connect.Options, scan connect.Scan) connect.Scan {
+	scan.Where = slices.DeleteFunc(slices.Clone(scan.Where), func(c connect.Condition) bool {
+		return isChangelog(o) && c.Index == 0 || c.Op == connect.IsNull && o.OnError == "null"
+	})
+	return scan
 }
 
 // selectedColumns returns the indexes in the schema of the PostgreSQL columns that a scan reads.
@@ -84,8 +94,6 @@ func (info sourceInfo) condition(c column, cond connect.Condition) []string {
 		connect.GreaterEqual: ">=",
 	}[cond.Op]
 	switch literal, ok := info.literal(c, cond.Value); {
-	case c.Type.Kind == types.Json: // JSON null is NULL in rainsql
-		return nil
 	case cond.Op == connect.IsNull:
 		return []string{name + " IS NULL"}
 	case cond.Op == connect.NotNull:

@@ -35,6 +35,7 @@ type queue struct {
 
 	// The follower sets these fields.
 	acknowledged position
+	isCommitting bool // an epoch has removed items, but has not committed yet
 	isDraining   bool
 }
 
@@ -92,11 +93,18 @@ func (q *queue) remove(count int) {
 			q.bytes -= int64(len(it.rows)) + itemBytes
 		}
 		clear(q.items[:count])
-		q.items = q.items[count:]
+		q.items, q.isCommitting = q.items[count:], true
 	})
 }
 
-func (q *queue) acknowledge(at position) { q.update(func() { q.acknowledged = at }) }
+func (q *queue) acknowledge(at position) {
+	q.update(func() { q.acknowledged, q.isCommitting = at, false })
+}
+
+// waitForCommit blocks until the query has committed all items.
+func (q *queue) waitForCommit(ctx context.Context) error {
+	return q.waitUntil(ctx, nil, func() bool { return len(q.items) == 0 && !q.isCommitting })
+}
 
 // followerState returns the fields that the follower sets, and whether the queue is full.
 func (q *queue) followerState() (acknowledged position, isDraining, isFull bool) {

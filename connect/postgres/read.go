@@ -156,10 +156,7 @@ func (r *reader) statement(ctx context.Context, tx *transaction, blocks blockRan
 	if blocks.To > 0 {
 		conditions = append(conditions, fmt.Sprintf("ctid < '(%d,0)'", blocks.To))
 	}
-	scan := r.scan
-	if isChangelog(r.options) { // the first column does not exist in PostgreSQL
-		scan.Where = slices.DeleteFunc(slices.Clone(scan.Where), func(c connect.Condition) bool { return c.Index == 0 })
-	}
+	scan := pushableScan(r.options, r.scan)
 	return selectStatement(r.info, r.options.KnownColumns, scan, r.columns, from, conditions), nil
 }
 

@@ -59,6 +59,11 @@ func newReceiver(r *replicator) *receiver {
 
 // run returns nil once the follower is drained.
 func (r *receiver) run(ctx context.Context) error {
+	// If the slot was replaced before this connection acquired it, PostgreSQL has silently started
+	// at a later position.
+	if _, err := r.checkTable(ctx); err != nil {
+		return err
+	}
 	// Deadlines are much cheaper than a context for each message.
 	socket := r.conn.Conn()
 	defer context.AfterFunc(ctx, func() { _ = socket.SetDeadline(time.Now()) })()
@@ -131,7 +136,9 @@ func (r *receiver) checkTable(ctx context.Context) (slotStatus, error) {
 		return slot, err
 	}
 	r.queue.update(func() { r.queue.unreceived = int64(max(slot.walEnd, r.decoded) - r.decoded) })
-	slot.confirmed = min(slot.confirmed, r.received.LSN) // a temporary slot is confirmed without a checkpoint
+	if r.isTemporary { // such a slot is confirmed without a checkpoint
+		slot.confirmed = min(slot.confirmed, r.received.LSN)
+	}
 	if gap := r.findGap(slot); gap != "" {
 		return slot, gapError{gap}
 	}

@@ -42,14 +42,15 @@ type gapError struct{ reason string }
 
 func (e gapError) Error() string { return e.reason }
 
-// errReconnect ends a connection that is not needed at the moment.
-var errReconnect = errors.New("the queue has been full for a long time")
+// errReconnect means that a connection is not needed, or not possible, until the query makes
+// progress.
+var errReconnect = errors.New("the replicator is waiting for the query")
 
-// start connects and starts the goroutine. If a snapshot is needed, it is in the queue by then, so
-// that the first epoch does not see an empty table.
+// start connects and starts the goroutine. The first snapshot is in the queue by then, so that the
+// first epoch does not see an empty table.
 func (r *replicator) start(ctx context.Context) error {
 	ctx, r.cancel = context.WithCancel(ctx)
-	if err := r.connect(ctx); err != nil {
+	if err := r.connect(ctx); err != nil && !errors.Is(err, errReconnect) {
 		r.cancel()
 		r.disconnect()
 		return err
@@ -74,6 +75,7 @@ func (r *replicator) run(ctx context.Context) (err error) {
 		}
 		r.disconnect()
 	}()
+	err = errReconnect
 	for failures, lastSuccess := 0, time.Now(); ; failures++ {
 		if r.conn != nil {
 			began := time.Now()
@@ -142,9 +144,9 @@ func (r *replicator) findGap(slot slotStatus) string {
 	case r.gap != "":
 		return r.gap
 	case at.Slot != r.slot && r.isTemporary:
-		return "only a job keeps its replication slot when it stops"
+		return "the query is not a job, so its temporary replication slot was dropped when it stopped"
 	case at.Slot != r.slot:
-		return "the job was restored, and has a new replication slot"
+		return "the job was restored or its URL was changed, so it has a new replication slot"
 	case !slot.exists:
 		return "the replication slot no longer exists"
 	case slot.isLost:
@@ -167,6 +169,10 @@ func (r *replicator) connect(ctx context.Context) error {
 		if r.request.Table.Options.Custom["publication"] != "" {
 			return r.settings.errorf("", "publication %s does not exist", r.table.publication)
 		}
+		if r.request.IsReadOnly {
+			return r.settings.errorf("follow the table in a job first, or set the publication option",
+				"the table has no publication, and this session is not allowed to create one")
+		}
 		if err = r.connector.createPublication(ctx, r.settings, r.table); err == nil {
 			slot, err = r.check(ctx)
 		}
@@ -176,11 +182,16 @@ func (r *replicator) connect(ctx context.Context) error {
 	}
 	isNew, gap := r.received == position{}, r.findGap(slot)
 	if !isNew && r.isTemporary && r.received.Slot == r.slot && r.gap == "" {
-		gap = "the connection was lost, and only a job keeps its replication slot"
+		gap = "the query is not a job, so its temporary replication slot was dropped with its connection"
 	}
 	if !isNew && gap != "" && r.request.InsertionsOnly {
 		return r.settings.errorf("start over with a new job or (mode = 'replace'), or add a key to the target",
 			"changes are missing, because %s; reading the table again would duplicate its rows", gap)
+	}
+	if !isNew && gap != "" && !r.isTemporary {
+		if err := r.proveOwnership(ctx); err != nil {
+			return err
+		}
 	}
 	err = r.connector.inTransaction(ctx, r.settings, beginReading, func(tx *transaction) error {
 		if gap != "" {
@@ -202,6 +213,17 @@ func (r *replicator) connect(ctx context.Context) error {
 			secrets.Mask(r.settings.url)+": reading the table again, because "+gap)
 	})
 	return nil
+}
+
+// proveOwnership waits until an epoch without rows has committed. That cannot happen on a server
+// that has lost the job, which must neither drop its successor's slot nor recreate the slot of a
+// dropped job.
+func (r *replicator) proveOwnership(ctx context.Context) error {
+	if r.stopped == nil { // epochs cannot run until the start method has returned
+		return errReconnect
+	}
+	r.enqueue(item{table: r.tableName(), after: r.received})
+	return r.queue.waitForCommit(ctx)
 }
 
 func (r *replicator) openConnection(ctx context.Context) error {
@@ -227,12 +249,44 @@ func (r *replicator) openConnection(ctx context.Context) error {
 // createTimeout limits the creation of a slot, which waits for all running write transactions.
 const createTimeout = 5 * time.Minute
 
+const slowCreation = 3 * time.Second
+
+func (r *replicator) reportSlowCreation(ctx context.Context) {
+	const sql = `SELECT min(pid) FROM pg_stat_activity WHERE pid = ANY (pg_blocking_pids($1))`
+	text := "creating the replication slot has to wait until the open write transactions have ended"
+	_ = r.connector.inTransaction(ctx, r.settings, beginReading, func(tx *transaction) error { // the ID is optional
+		row, err := tx.queryRow(ctx, sql, fmt.Sprint(r.conn.PID()))
+		if row != nil && row[0] != "" {
+			text += ", including that of process " + row[0]
+		}
+		return err
+	})
+	if text = secrets.Mask(r.settings.url) + ": " + text; r.stopped == nil {
+		r.request.Wait(text)
+	} else {
+		r.setWarnings([]connector.Warning{{Text: text, Hint: "the query continues after that"}})
+	}
+}
+
 // createSlot creates the slot and queues its snapshot.
 func (r *replicator) createSlot(ctx context.Context, skipsSnapshot bool) error {
 	creating, cancel := context.WithTimeout(ctx, createTimeout)
 	defer cancel()
-	created, err := pglogrepl.CreateReplicationSlot(creating, r.conn, r.slot, "pgoutput",
-		pglogrepl.CreateReplicationSlotOptions{Temporary: r.isTemporary, SnapshotAction: "EXPORT_SNAPSHOT"})
+	var created pglogrepl.CreateReplicationSlotResult
+	finished := make(chan error, 1)
+	go func() {
+		var err error
+		created, err = pglogrepl.CreateReplicationSlot(creating, r.conn, r.slot, "pgoutput",
+			pglogrepl.CreateReplicationSlotOptions{Temporary: r.isTemporary, SnapshotAction: "EXPORT_SNAPSHOT"})
+		finished <- err
+	}()
+	var err error
+	select {
+	case err = <-finished:
+	case <-time.After(slowCreation):
+		r.reportSlowCreation(ctx)
+		err = <-finished
+	}
 	if err != nil && creating.Err() != nil && ctx.Err() == nil {
 		return errkind.Unavailable.Errorf("cannot create a replication slot while a transaction that has been "+
 			"writing for more than %v is still open", createTimeout)
@@ -268,7 +322,7 @@ func (r *replicator) enqueue(it item) {
 // stream receives changes until the connection ends. It returns nil once the follower is drained.
 func (r *replicator) stream(ctx context.Context) error {
 	if r.isExported { // the next command on the connection ends the snapshot
-		if err := r.queue.waitUntil(ctx, nil, func() bool { return r.queue.acknowledged == r.received }); err != nil {
+		if err := r.queue.waitForCommit(ctx); err != nil {
 			return err
 		}
 	}

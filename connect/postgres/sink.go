@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/connector"
+	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
 	"github.com/rainsql/rainsql/internal/errkind"
@@ -32,6 +34,9 @@ func (c *postgresConnector) CheckTarget(path string, o connect.Options, columns 
 	}
 	if o.Mode == "error" {
 		return o, s.errorf("use 'append' or 'replace'", "mode = 'error' is not supported for a PostgreSQL table")
+	}
+	if _, err := connector.SkipsRows(path, o); err != nil {
+		return o, err
 	}
 	for _, f := range columns {
 		if len(f.Name) > maxNameBytes || f.Name == "" {
@@ -54,6 +59,10 @@ type sink struct {
 
 	buffer, field []byte
 	rows, bytes   int64
+
+	skipsRows   bool
+	refused     int64
+	lastRefusal error
 }
 
 // copyBytes is the amount of data that one COPY statement sends.
@@ -73,7 +82,7 @@ func (c *postgresConnector) NewSink(
 	if o.Delivery != nil { // a writer that has lost its job must not keep the next one waiting
 		begin += "SET LOCAL idle_in_transaction_session_timeout = '50s'; "
 	}
-	out := &sink{ctx: ctx}
+	out := &sink{ctx: ctx, skipsRows: o.OnError == "skip"}
 	if out.tx, err = c.begin(ctx, s, begin); err != nil {
 		return nil, s.explain(err)
 	}
@@ -88,7 +97,19 @@ func (s *sink) prepare(schema types.Schema, o connect.Options) (err error) {
 	if len(o.Key) > 0 {
 		schema = schema[:len(schema)-1]
 	}
-	if s.target, err = s.tx.ensureTable(s.ctx, schema, o.Key); err != nil {
+	if s.target, err = s.tx.lookUpTable(s.ctx); err != nil {
+		return err
+	}
+	if s.target == nil {
+		if s.target, err = s.tx.createTarget(s.ctx, schema, o.Key); err == nil && o.Delivery != nil &&
+			o.Mode != "replace" {
+			err = s.tx.checkNotDropped(s.ctx, s.target, *o.Delivery)
+		}
+	}
+	if err == nil { // defaults and triggers must use the database's time zone
+		err = s.tx.exec(s.ctx, "SET LOCAL TimeZone TO DEFAULT")
+	}
+	if err != nil {
 		return err
 	}
 	if o.Delivery != nil {
@@ -99,9 +120,9 @@ func (s *sink) prepare(schema types.Schema, o connect.Options) (err error) {
 	if s.columns, err = s.tx.matchColumns(s.ctx, s.target, schema); err != nil {
 		return err
 	}
-	names := make([]string, len(schema))
+	names, zone := make([]string, len(schema)), text.ZoneOf(cmp.Or(o.TimeZone, "UTC"))
 	for i, f := range schema {
-		names[i], s.formatters = s.columns[i].Name, append(s.formatters, newFormatter(f.Type, s.columns[i]))
+		names[i], s.formatters = s.columns[i].Name, append(s.formatters, newFormatter(f.Type, s.columns[i].Type, zone))
 	}
 	s.copy = fmt.Sprintf("COPY %s (%s) FROM STDIN", s.target.sql(), quoteNames("", names))
 	if len(o.Key) > 0 {
@@ -110,8 +131,8 @@ func (s *sink) prepare(schema types.Schema, o connect.Options) (err error) {
 		}
 		s.copy = "COPY " + s.upsert.staging + " FROM STDIN"
 	}
-	if o.Mode == "replace" { // unlike TRUNCATE, this keeps the old rows visible to running queries
-		return s.tx.Exec(s.ctx, "DELETE FROM "+s.target.sql()).Close()
+	if o.Mode == "replace" {
+		return s.tx.deleteAll(s.ctx, s.target)
 	}
 	return nil
 }
@@ -127,10 +148,10 @@ func (s *sink) Write(cols []arrow.Array, rows int) error {
 				s.buffer = append(s.buffer, `\N`...)
 				continue
 			}
-			if s.field = format(s.field[:0], cols[k], i); bytes.IndexByte(s.field, 0) >= 0 {
+			if s.field = format(s.field[:0], cols[k], i); bytes.IndexByte(s.field, 0) >= 0 && !s.skipsRows {
 				e := s.tx.settings.errorf("remove it with replace(), or cast the column to BYTES",
 					"PostgreSQL cannot store text that contains the character U+0000")
-				e.Column = s.columns[k].Name
+				e.Column, e.Err = s.columns[k].Name, connector.ErrRowRefused
 				return e
 			}
 			s.buffer = appendCopyField(s.buffer, s.field)
@@ -154,16 +175,58 @@ func (s *sink) flush() error {
 	if len(s.buffer) == 0 {
 		return nil
 	}
-	_, err := s.tx.CopyFrom(s.ctx, bytes.NewReader(s.buffer), s.copy)
-	s.bytes, s.buffer = s.bytes+int64(len(s.buffer)), s.buffer[:0]
+	lines := s.buffer
+	s.bytes, s.buffer = s.bytes+int64(len(lines)), lines[:0]
+	if s.skipsRows {
+		return s.writeAcceptedRows(lines)
+	}
+	_, err := s.tx.CopyFrom(s.ctx, bytes.NewReader(lines), s.copy)
 	return err
 }
+
+// writeAcceptedRows writes some lines of COPY data to the target. If PostgreSQL refuses them, it
+// bisects them to find the rows that must be skipped.
+func (s *sink) writeAcceptedRows(lines []byte) error {
+	err := s.tx.exec(s.ctx, "SAVEPOINT attempt")
+	if err == nil {
+		_, err = s.tx.CopyFrom(s.ctx, bytes.NewReader(lines), s.copy)
+	}
+	if err == nil && s.upsert != nil {
+		if err = s.upsert.apply(s.ctx, s.tx); err == nil {
+			err = s.tx.exec(s.ctx, "DELETE FROM "+s.upsert.staging)
+		}
+	}
+	if err == nil {
+		return s.tx.exec(s.ctx, "RELEASE attempt")
+	}
+	if err = s.tx.settings.explain(err); !errors.Is(err, connector.ErrRowRefused) {
+		return err
+	}
+	if err := s.tx.exec(s.ctx, "ROLLBACK TO attempt; RELEASE attempt"); err != nil {
+		return err
+	}
+	middle := bytes.LastIndexByte(lines[:len(lines)/2], '\n') + 1
+	if middle == 0 {
+		middle = bytes.IndexByte(lines, '\n') + 1
+	}
+	if middle == len(lines) {
+		s.refused, s.lastRefusal = s.refused+1, err
+		return nil
+	}
+	if err := s.writeAcceptedRows(lines[:middle]); err != nil {
+		return err
+	}
+	return s.writeAcceptedRows(lines[middle:])
+}
+
+// SkippedRows implements connector.RowSkipper.
+func (s *sink) SkippedRows() (int64, error) { return s.refused, s.lastRefusal }
 
 // Commit implements connect.Sink.
 func (s *sink) Commit() error {
 	defer s.tx.end()
 	err := s.flush()
-	if err == nil && s.upsert != nil {
+	if err == nil && s.upsert != nil && !s.skipsRows {
 		err = s.upsert.apply(s.ctx, s.tx)
 	}
 	if err != nil {

@@ -10,11 +10,8 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// ensureTable returns the table that the URL names, creating it if it does not exist.
-func (tx *transaction) ensureTable(ctx context.Context, schema types.Schema, key []string) (*table, error) {
-	if t, err := tx.lookUpTable(ctx); t != nil || err != nil {
-		return t, err
-	}
+// createTarget creates the table that the URL names.
+func (tx *transaction) createTarget(ctx context.Context, schema types.Schema, key []string) (*table, error) {
 	var parts string
 	_, folded := tx.settings.tableNames()
 	if err := tx.queryValues(ctx, "SELECT parse_ident($1)", []string{folded}, &parts); err != nil {
@@ -47,6 +44,22 @@ func (tx *transaction) createTable(ctx context.Context, name, definitions string
 	return err
 }
 
+// deleteAll empties a table. Unlike TRUNCATE, it keeps the old rows visible to running queries.
+func (tx *transaction) deleteAll(ctx context.Context, t *table) error {
+	const sql = `SELECT min(conrelid::regclass::text) FROM pg_constraint
+		WHERE confrelid = $1 AND conrelid <> $1 AND confdeltype IN ('c', 'n', 'd')`
+	var dependent string
+	if err := tx.queryValues(ctx, sql, []string{t.oid}, &dependent); err != nil {
+		return err
+	}
+	if dependent != "" {
+		return tx.settings.errorf("use the key option instead",
+			"replacing the rows would also change table %s, which has a foreign key with an ON DELETE action",
+			dependent)
+	}
+	return tx.Exec(ctx, "DELETE FROM "+t.sql()).Close()
+}
+
 // matchColumns returns the column of a table for each column of a schema.
 func (tx *transaction) matchColumns(ctx context.Context, t *table, schema types.Schema) ([]column, error) {
 	all, err := tx.describeColumns(ctx, "SELECT * FROM "+t.sql())
@@ -76,6 +89,21 @@ func (tx *transaction) hasDeliveriesTable(ctx context.Context, target *table) (b
 	var oid string
 	err := tx.queryValues(ctx, "SELECT to_regclass($1)", []string{deliveriesTable(target)}, &oid)
 	return oid != "", err
+}
+
+// checkNotDropped returns an error if a stream has delivered rows to an earlier table with the name
+// of a new one.
+func (tx *transaction) checkNotDropped(ctx context.Context, target *table, d connect.Delivery) error {
+	if d.Previous == 0 {
+		return nil
+	}
+	row, err := tx.queryRow(ctx, "SELECT epoch FROM "+deliveriesTable(target)+" WHERE stream = $1 AND target = $2",
+		d.Stream, target.name)
+	if row == nil {
+		return err
+	}
+	return tx.settings.errorf("create the table to continue without them, or start over with a new job",
+		"the table has been dropped, along with the rows that were already delivered")
 }
 
 // recordDelivery records a delivery before its rows are written. The updated row stays locked, so
@@ -132,7 +160,7 @@ func (c *postgresConnector) LastDelivery(
 	return epoch, err
 }
 
-// schemaOfNewTable returns a table with only the schema in which ensureTable would create it.
+// schemaOfNewTable returns a table with only the schema in which createTarget would create it.
 func (tx *transaction) schemaOfNewTable(ctx context.Context) (*table, error) {
 	_, folded := tx.settings.tableNames()
 	t := &table{}

@@ -15,6 +15,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/connect/external"
 	"github.com/rainsql/rainsql/internal/errkind"
 )
@@ -185,6 +186,13 @@ func hasCode(err error, codes ...string) bool {
 	return ok && slices.Contains(codes, e.Code)
 }
 
+// isAboutRow reports whether an error is caused by invalid data, a constraint or an oversized
+// value.
+func isAboutRow(err error) bool {
+	e, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && (strings.HasPrefix(e.Code, "22") || strings.HasPrefix(e.Code, "23") || e.Code == "54000")
+}
+
 // kindOf classifies an error. Unavailable and Conflict mean that a retry may succeed.
 func kindOf(err error) errkind.Kind {
 	e, isResponse := errors.AsType[*pgconn.PgError](err)
@@ -231,6 +239,8 @@ func (s *settings) explain(err error) error {
 			out.Hint = "put the password in ~/.pgpass, or on a cluster in the PGPASSFILE that --secrets names"
 		}
 	}
-	out.Err = kindOf(err).Wrap(err)
+	if out.Err = kindOf(err).Wrap(err); isAboutRow(err) {
+		out.Err = errors.Join(out.Err, connector.ErrRowRefused)
+	}
 	return out
 }

@@ -32,6 +32,7 @@ type reader struct {
 	rows      int64
 	fault     error // a parse error, returned after the rows that precede it
 	blockRows int   // capacity of r.spans, in rows
+	rejected  connect.RejectCounter
 	closed    bool
 	stats     connect.Stats // final statistics, set by Close
 }
@@ -171,6 +172,9 @@ func (r *reader) Next() (*connect.Batch, error) {
 		if b != nil {
 			return b, nil
 		}
+		if r.fault == nil && r.rejected.TakeIfDue() {
+			return &connect.Batch{}, nil
+		}
 	}
 }
 
@@ -258,9 +262,11 @@ func (r *reader) reject(start int, reason connect.Error) {
 	if w, ok := r.walker.(RowTexts); ok {
 		line = w.RowText(start, &reason)
 	}
-	r.scan.Reject(connect.Reject{
+	row := connect.Reject{
 		File: r.src.Display, Line: r.lineOf(start), Offset: r.base + int64(start), Text: line, Reason: reason.Reason(),
-	})
+	}
+	r.rejected.Add(row)
+	r.scan.Reject(row)
 }
 
 // locateFault adds the file and line to a walker's error.

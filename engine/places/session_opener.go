@@ -200,6 +200,12 @@ func (h *SessionOpener) NewSink(
 	if h.Store.confined && !registry.Lookup(path).Files {
 		return nil, confinedError(path)
 	}
+	if o.OnError == "skip" && !registry.Lookup(path).Files {
+		return nil, &connect.Error{
+			File: path, Msg: "only a continuous query can skip the rows that its target refuses",
+			Hint: "remove on_error",
+		}
+	}
 	w, err := h.Target(ctx, path)
 	if err != nil {
 		return nil, err

@@ -168,8 +168,15 @@ func (st *continuousQuery) outboxProblem() (warnings []connector.Warning, waitRe
 	if st.isOutboxFull(b) {
 		waitReason = "the outbox for " + target + " is full"
 	}
+	if e, ok := errors.AsType[*connect.Error](b.skipped.last); ok {
+		warnings = append(warnings, connector.Warning{
+			Text: fmt.Sprintf("%s has refused %s, most recently with: %s",
+				target, human.Count(b.skipped.count, "row"), e.Reason()),
+			Hint: "the rows were skipped because of on_error = 'skip'",
+		})
+	}
 	if b.files == 0 || b.retried == nil && time.Since(b.since) < behindAfter {
-		return nil, waitReason
+		return warnings, waitReason
 	}
 	w := connector.Warning{
 		Text: fmt.Sprintf("%s is behind by %s, with %s in the outbox", target,
@@ -179,5 +186,5 @@ func (st *continuousQuery) outboxProblem() (warnings []connector.Warning, waitRe
 	if b.retried != nil {
 		w.Text += ": " + strings.TrimPrefix(secrets.Mask(b.retried.Error()), target+": ")
 	}
-	return []connector.Warning{w}, waitReason
+	return append(warnings, w), waitReason
 }

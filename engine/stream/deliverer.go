@@ -55,6 +55,13 @@ type deliverer struct {
 	done    int64        // the rows of all epochs up to this one have been delivered
 	retried error        // the error of the last attempt, if it is being retried
 	fatal   error        // the error that has stopped the deliverer
+	skipped skippedRows
+}
+
+// skippedRows describes the rows that the target has refused since the query started.
+type skippedRows struct {
+	count int64
+	last  error
 }
 
 const unknownPosition = -1
@@ -67,8 +74,8 @@ type outboxFile struct {
 	added time.Time
 }
 
-// Limits on one delivery. They must not depend on timing, because a repeated delivery must contain
-// at least the same rows.
+// Limits on one delivery. A retry must include every row of the failed attempt, so these limits
+// must not depend on timing.
 const (
 	maxDeliveryBytes = 64 << 20
 	maxDeliveryFiles = 256
@@ -132,12 +139,16 @@ type backlog struct {
 	done    int64
 	retried error
 	fatal   error
+	skipped skippedRows
 }
 
 func (d *deliverer) backlog() backlog {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	b := backlog{files: len(d.pending), bytes: outboxBytes(d.pending), done: d.done, retried: d.retried, fatal: d.fatal}
+	b := backlog{
+		files: len(d.pending), bytes: outboxBytes(d.pending), done: d.done, retried: d.retried, fatal: d.fatal,
+		skipped: d.skipped,
+	}
 	if b.files > 0 {
 		b.since = d.pending[0].added
 	}
@@ -189,7 +200,7 @@ func (d *deliverer) run(ctx context.Context, firstEpoch int64) (err error) {
 			continue
 		}
 		d.position, failures = unknownPosition, failures+1
-		// see the loop condition
+		// the loop condition handles cancellation
 		_ = backoff.Sleep(ctx, backoff.Exponential(failures-1, 50*time.Millisecond, 5*time.Second))
 	}
 	return context.Cause(ctx)
@@ -291,14 +302,31 @@ func (d *deliverer) deliver(ctx context.Context, files []outboxFile) error {
 		}
 		if err != nil {
 			_ = out.sink.Abort() // the next attempt finds out what was committed
-			return err
+			return explainRefusal(err)
 		}
 		d.position = last
+		if s, ok := out.sink.(connector.RowSkipper); ok {
+			if count, reason := s.SkippedRows(); count > 0 {
+				d.update(func() { d.skipped = skippedRows{d.skipped.count + count, reason} })
+			}
+		}
 	}
 	if err == nil {
 		d.markDelivered(last)
 	}
 	return err
+}
+
+// explainRefusal replaces the hint for a refused row, which usually suggests changing the query.
+func explainRefusal(err error) error {
+	e, ok := errors.AsType[*connect.Error](err)
+	if !ok || !errors.Is(err, connector.ErrRowRefused) {
+		return err
+	}
+	explained := *e
+	explained.Hint = "the row is already in the outbox, so either make the target accept it, " +
+		"or add on_error = 'skip' to the options after INTO"
+	return &explained
 }
 
 // openFiles opens the leading files that have the same columns. The caller must close them, even

@@ -101,7 +101,7 @@ func (st *continuousQuery) currentFrontier(e incremental.Epoch) (frontier, error
 		fl := st.sources.follows[path]
 		f.Columns[tails.SavedPath(path)] = fl.table.Schema
 		if r := fl.table.Options.Reading; r != nil {
-			f.Reading[path] = r
+			f.Reading[tails.SavedPath(path)] = r
 		}
 		at, err := fl.follower.Position()
 		if err != nil {

@@ -52,6 +52,8 @@ type Env struct {
 	Remote   bool             // the epochs run on a cluster
 	Interval time.Duration    // the minimum time between the starts of epochs
 	Now      func() time.Time // the clock for now(), timers and idle sources
+	// IsReadOnly indicates that the session may not change other systems.
+	IsReadOnly bool
 	// AllowStateLoss lets an edited job resume without the states that it cannot keep.
 	AllowStateLoss bool
 	// PreviewBytes is the input size from which an epoch reads the event times of its rows in

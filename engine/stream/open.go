@@ -126,7 +126,8 @@ func (st *continuousQuery) open(ctx context.Context) error {
 	for _, path := range st.stream.Paths {
 		fl := st.sources.follows[path]
 		r := connector.FollowRequest{
-			Path: path, Table: fl.table, From: st.last.Position(path), Checkpointed: st.cfg.isStored,
+			Path: path, Table: fl.table, From: st.last.PositionAmong(st.stream.Paths, path),
+			Checkpointed: st.cfg.isStored, IsReadOnly: st.env.IsReadOnly, Wait: st.reportWait,
 			Notice: st.h.Notice, Needed: neededColumns(st.stream.Plan.Optimized, path),
 			InsertionsOnly: slices.Contains(st.info.InsertionsOnly, path),
 		}
@@ -149,6 +150,15 @@ func (st *continuousQuery) open(ctx context.Context) error {
 		st.mustRun = st.mustRun || r.FromEnd && st.cfg.isStored
 	}
 	return nil
+}
+
+// reportWait shows why the query has not started yet.
+func (st *continuousQuery) reportWait(reason string) {
+	if st.env.Job == nil {
+		st.h.Notice(reason)
+		return
+	}
+	st.env.Job.Report(Status{Counts: st.total, WaitReason: reason})
 }
 
 // neededColumns returns the names of the stored columns that a plan reads from a followed path.

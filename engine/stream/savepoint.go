@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/rainsql/rainsql/engine/tails"
 	"github.com/rainsql/rainsql/internal/errkind"
@@ -36,6 +37,11 @@ func CopyCheckpoint(ctx context.Context, store *sdfs.Store, from, to string) (ep
 		return 0, err
 	}
 	defer closeFiles(files)
+	if f.Delivery != nil && f.SavepointFiles == nil {
+		if err := omitDelivered(ctx, store, from, files); err != nil {
+			return 0, err
+		}
+	}
 	var copies []sdfs.InputFile
 	for name, file := range files {
 		copies = append(copies, sdfs.InputFile{
@@ -73,6 +79,38 @@ func CopyCheckpoint(ctx context.Context, store *sdfs.Store, from, to string) (ep
 		},
 	}}, sdfs.WriteOptions{})
 	return f.Epoch, err
+}
+
+// omitDelivered removes the outbox files that a job delivers within a short time from the files of
+// its checkpoint. A restored job cannot find out whether they were delivered, and would repeat
+// them.
+func omitDelivered(ctx context.Context, store *sdfs.Store, dir string, files map[string]*sdfs.File) error {
+	const pause, maxPolls = 100 * time.Millisecond, 50
+	for range maxPolls {
+		infos, err := store.List(ctx, dir+"**")
+		exists := func(name string) bool {
+			return slices.ContainsFunc(infos, func(info sdfs.FileInfo) bool { return info.Name == dir+name })
+		}
+		if err != nil || !exists(frontierName) { // the files of a dropped job disappear without being delivered
+			return err
+		}
+		isPending := false
+		for name, file := range files {
+			if isOutbox := strings.HasPrefix(name, deliveryDir); isOutbox && exists(name) {
+				isPending = true
+			} else if isOutbox {
+				_ = file.Close() // read-only
+				delete(files, name)
+			}
+		}
+		if !isPending {
+			break
+		}
+		if err := tails.Sleep(ctx, pause); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // openCheckpoint reads a frontier and opens the other files of its checkpoint, which stay readable

@@ -68,7 +68,7 @@ func (s *Sources) Describe(ctx context.Context, path string, o connect.Options) 
 	if d, ok := c.(connector.StreamDescriber); ok {
 		earlier := connector.Resumed{
 			Columns: s.resumed.Columns[tails.SavedPath(path)],
-			Reading: s.resumed.Reading[path], Edited: s.edited,
+			Reading: s.resumed.Reading[tails.SavedPath(path)], Edited: s.edited,
 		}
 		t, err = d.DescribeStream(ctx, path, o, earlier)
 	} else {
@@ -174,6 +174,10 @@ func (s *Sources) CheckReplacement(
 	}
 	env := Env{Text: m.Text, TimeZone: timeZone, AllowStateLoss: m.AllowStateLoss}
 	r, err := f.resumeStates(info, env, stored.names())
+	if err == nil && m.Savepoint != "" && info.EmitsChanges && info.CopiesChangelog {
+		err = errors.New("the database no longer has the changes after the savepoint, so rows that the original job " +
+			"wrote later would never be deleted")
+	}
 	if err == nil {
 		return true, r.losses, nil
 	}
@@ -181,8 +185,11 @@ func (s *Sources) CheckReplacement(
 	if m.Savepoint != "" {
 		remedy = "remove FROM SAVEPOINT"
 	}
+	if info.DeletesFrom != "" && !registry.Lookup(info.DeletesFrom).Files {
+		remedy += "; " + emptyTargetHint(info.DeletesFrom)
+	}
 	env.AllowStateLoss = true
-	if r, lenient := f.resumeStates(info, env, stored.names()); lenient == nil {
+	if r, lenient := f.resumeStates(info, env, stored.names()); lenient == nil && len(r.losses) > 0 {
 		remedy += "\nAlternatively, add ALLOW STATE LOSS before the AS keyword, which has these effects:\n  " +
 			strings.Join(r.losses, "\n  ")
 	}

@@ -2,10 +2,13 @@ package stream
 
 import (
 	"context"
+	"slices"
 	"strings"
 
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/internal/human"
+	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
@@ -13,6 +16,13 @@ import (
 // already have rows, or "" if they have none. The name argument is the subject of the warning's
 // sentence, with a trailing space.
 func StartNotice(ctx context.Context, store *places.Store, name string, s *analyze.Stream) string {
+	if s.DeletesFrom != "" && !registry.Lookup(s.DeletesFrom).Files {
+		if s.Restart {
+			return ""
+		}
+		return name + "does not delete any rows that " + secrets.Mask(s.DeletesFrom) + " already has; " +
+			emptyTargetHint(s.DeletesFrom)
+	}
 	if s.DeletesFrom != "" && store.SizeIfHasRows(ctx, s.DeletesFrom) > 0 {
 		return name + "starts from the beginning, and does not delete the rows that " + s.DeletesFrom +
 			" already has; remove the file first if it should contain only the query's result"
@@ -28,4 +38,12 @@ func StartNotice(ctx context.Context, store *places.Store, name string, s *analy
 	}
 	return name + "starts from the beginning and appends to " + strings.Join(list, ", and to ") +
 		"; add (mode = 'replace') after the file name to overwrite it"
+}
+
+// emptyTargetHint explains how to remove stale rows from a target that is not a file.
+func emptyTargetHint(path string) string {
+	if slices.Contains(registry.Lookup(path).SinkOptions, "mode") {
+		return "to remove stale rows from the target, start with (mode = 'replace')"
+	}
+	return "to avoid stale rows, start with an empty target"
 }

@@ -4,9 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/bmatcuk/doublestar/v4"
 
@@ -39,6 +41,29 @@ func (s *SavedPositions) section(path string) *map[string]connector.Position {
 // Position returns the position of a path, or nil.
 func (s *SavedPositions) Position(path string) connector.Position {
 	return (*s.section(path))[SavedPath(path)]
+}
+
+// PositionAmong is like Position, but also finds a table whose URL has been edited, for example to
+// name another broker. The paths argument lists all sources of the edited query. The connector
+// checks that the position belongs to the table, whereas starting over would silently duplicate
+// rows.
+func (s *SavedPositions) PositionAmong(paths []string, path string) connector.Position {
+	if p := s.Position(path); p != nil || registry.Lookup(path).Files {
+		return p
+	}
+	for _, earlier := range slices.Sorted(maps.Keys(s.Sources)) {
+		isInUse := slices.ContainsFunc(paths, func(p string) bool { return SavedPath(p) == earlier })
+		if !isInUse && registry.Lookup(earlier) == registry.Lookup(path) && tableName(earlier) == tableName(path) {
+			return s.Sources[earlier]
+		}
+	}
+	return nil
+}
+
+// tableName returns the last part of a URL's path.
+func tableName(url string) string {
+	url, _, _ = strings.Cut(url, "?")
+	return strings.ToLower(strings.Trim(url[strings.LastIndexByte(url, '/')+1:], `"`))
 }
 
 // SavedPath returns the form of a path that a checkpoint stores, which has no password.

@@ -63,6 +63,10 @@ func (r *rejectReader) Next() (*connect.Batch, error) {
 	if err != nil {
 		return nil, err
 	}
+	if b.Rows == 0 {
+		b.Release()
+		return r.Next()
+	}
 	for _, f := range connect.RejectPseudos() {
 		b.Columns = append(b.Columns, array.MakeArrayOfNull(r.scan.Alloc, f.Type.Arrow(), b.Rows))
 	}

@@ -20,6 +20,16 @@ var (
 	passwordOption  = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?i)(?:[?&]|\\u0026)[^=&]*(?:password|jaas)[^=&]*=[^&\\]*`)
 	})
+	// These patterns find passwords in URLs with quotes or spaces, at which addressPattern stops.
+	quotedPasswordPatterns = sync.OnceValue(func() []*regexp.Regexp {
+		const user, database = `://[^\s:/?#'"\[]*:`, `(?i)(?:kafka|postgres|postgresql)`
+		return []*regexp.Regexp{
+			regexp.MustCompile(user + `([^\s/,|']+(?:'+[^\s/,|']+)*'*)@`),
+			regexp.MustCompile(database + user + `([^\n/'"]+)@`),
+			regexp.MustCompile(database + `://\S*?[?&]password=((?:[^&\s'"\\]|['"]+[^&\s'",;:)\]}\\])+)`),
+		}
+	})
+	leadingPort  = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^\d+[\s'",;:?#)]`) })
 	secretOption = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?i)((?:[?&]|\\u0026)[^=&#]*(?:sig|token|key|secret|pass|pwd|auth|credential|code|session|jwt)[^=&#]*=)([^&#\\]*)`)
 	})
@@ -30,6 +40,13 @@ var (
 func Mask(text string) string {
 	if !strings.Contains(text, "://") {
 		return text
+	}
+	for _, pattern := range quotedPasswordPatterns() {
+		for _, m := range pattern.FindAllStringSubmatchIndex(text, -1) {
+			if password := text[m[2]:m[3]]; !leadingPort().MatchString(password) {
+				text = text[:m[2]] + stars(password) + text[m[3]:]
+			}
+		}
 	}
 	return addressPattern().ReplaceAllStringFunc(text, maskAddress)
 }

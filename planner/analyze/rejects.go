@@ -53,6 +53,12 @@ func (a *Analyzer) bindRejects(
 	}
 	tee := &logical.Tee{Input: scan, Target: target, Divert: &scan.Out[len(scan.Out)-1].Column, Checked: checked}
 	tee.Cols, tee.Names = rejects.scope.columns()
-	t.node = tee
+	// Without this projection, the columns that only the target needs would end up in the state of
+	// a keyed source.
+	kept := &logical.Project{Input: tee}
+	for _, c := range scan.Columns()[:len(scan.Out)-len(connect.RejectPseudos())] {
+		kept.Items = append(kept.Items, logical.Item{Column: c, Expr: c.Ref()})
+	}
+	t.node = kept
 	return true
 }

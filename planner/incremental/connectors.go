@@ -19,7 +19,7 @@ func (c *converter) convertChangelog(n *logical.FollowTable, d demand) relation 
 		inserted.timeline = timeline{}
 		return c.countRead(inserted, d.counted)
 	}
-	inserted.unstable = true
+	inserted.unstable, c.info.CopiesChangelog = true, true
 	out := c.diff(inserted, true)
 	table := out.node.(*logical.Stateful)
 	table.Keeps = "all rows"
@@ -58,7 +58,7 @@ func (c *converter) writeKeyed(out *logical.Sink, r relation, t logical.Target) 
 	for _, name := range t.Options.Key {
 		keys = append(keys, out.Cols[slices.Index(out.Names, name)])
 	}
-	keys, r.order, c.emitsChanges = distinctColumns(keys), nil, true
+	keys, r.order, c.emitsChanges, c.info.DeletesFrom = distinctColumns(keys), nil, true, t.Path
 	r = c.withUniqueKeys(r.project(passed(distinctColumns(out.Cols))), keys)
 	// A key has at most one deletion and one insertion, and the insertion supersedes the deletion.
 	latest := &logical.Distinct{

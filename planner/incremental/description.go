@@ -37,6 +37,9 @@ type Description struct {
 	EmitsChanges bool
 	// DeletesFrom is the path of the target of an upsert that can delete rows, or "".
 	DeletesFrom string
+	// CopiesChangelog is set if the query keeps a copy of a table whose connector reports its
+	// changes.
+	CopiesChangelog bool `json:"-"`
 	// InsertionsOnly lists the changelogs that are read without a copy of their table, by path.
 	// Reading such a table again would duplicate rows.
 	InsertionsOnly []string

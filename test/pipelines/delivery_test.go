@@ -87,6 +87,50 @@ func TestTargetOutage(t *testing.T) {
 	})
 }
 
+// TestRefusedRows checks that a job can get past a row in its outbox that the target refuses.
+func TestRefusedRows(t *testing.T) {
+	t.Parallel()
+	k, db := services.StartKafka(t), services.StartPostgres(t, "fsync=off")
+	u, _ := newCluster(t, 1, []string{k.URL, db.URL})
+	u.run(`FROM range(100) TRANSFORM nullif(value, 7) AS id,
+		CASE value WHEN 20 THEN chr(0) WHEN 99 THEN repeat('x', 2000000) ELSE 'ok' END AS v INTO 'rows.jsonl'`)
+	db.Run(t, "CREATE TABLE appended (id int CHECK (id <> 50), v text)")
+	for name, c := range map[string]struct{ target, reason, refused, rows string }{
+		"large":    {"'" + k.URL + "/large' (format = 'json'", "too large", "1 row", "99,4844"},
+		"appended": {"'" + db.URL + "/appended' (mode = 'append'", "U+0000", "2 rows", "98,4873"},
+		"keyed":    {"'" + db.URL + "/keyed' (key = id", "U+0000", "2 rows", "98,4923"},
+	} {
+		job := "CREATE OR REPLACE JOB " + name + " AS FROM 'rows.jsonl' FOLLOW INTO " + c.target
+		u.run(job + ")")
+		u.awaitOutput("job show "+name, c.reason, "add on_error = 'skip'")
+		u.run(job + ", on_error = 'skip')")
+		u.awaitOutput("job show "+name, "has refused "+c.refused)
+		url, _, _ := strings.Cut(c.target, " ")
+		u.awaitRows("SELECT count(*), sum(id) FROM "+url, c.rows)
+	}
+	db.Run(t, "DROP TABLE keyed")
+	u.run("TRANSFORM 100 AS id, 'ok' AS v INTO 'rows.jsonl' (mode = 'append')")
+	u.awaitOutput("job show keyed", "the table has been dropped")
+}
+
+// TestSavepoint checks that a restored job does not repeat the rows from before its savepoint.
+func TestSavepoint(t *testing.T) {
+	t.Parallel()
+	forEachTarget(t, func(t *testing.T, to target) {
+		u, _ := newCluster(t, 1, []string{to.url})
+		c, query := counter{user: u}, " AS FROM 'numbers.csv' FOLLOW INTO '"+to.url+"'"
+		c.add(10)
+		u.run("CREATE JOB copy" + query)
+		await(t, sorted(c.written), to.numbers)
+		c.add(10)
+		await(t, sorted(c.written), to.numbers)
+		u.run("CREATE SAVEPOINT 'saved/' FOR JOB copy; DROP JOB copy")
+		c.add(10)
+		u.run("CREATE JOB copy FROM SAVEPOINT 'saved/'" + query)
+		await(t, sorted(c.written), to.numbers)
+	})
+}
+
 // A replyDropper accepts connections. It closes a connection instead of sending the reply to a
 // commit, until it has done so the given number of times.
 type replyDropper struct {

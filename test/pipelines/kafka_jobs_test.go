@@ -91,6 +91,27 @@ func TestKafkaJobs(t *testing.T) {
 		u.awaitRows("FROM 'lossy.csv'", "1", "3", "4")
 	})
 
+	t.Run("edits", func(t *testing.T) {
+		u, topic := owner.in(t), k.CreateTopic(t, "edited", 1)
+		k.Produce(t, "edited", messages(0, `1={"n":1}`)...)
+		job := "CREATE OR REPLACE JOB edited AS FROM '" + topic + "%s' (key = _key) FOLLOW %s INTO '" + k.URL +
+			"/edited-copy' (key = n, format = 'text')"
+		u.run(fmt.Sprintf(job, "", ""))
+		await(t, lines("1=1"), consume(t, "edited-copy"))
+		k.Produce(t, "edited", messages(0, "2=noise", `3={"n":3}`)...)
+		u.awaitOutput("job show edited", "offset 1")
+		u.run(fmt.Sprintf(job, "", "REJECTS INTO 'edited.csv'"))
+		await(t, lines("1=1", "3=3"), consume(t, "edited-copy"))
+		u.expect("SELECT text FROM 'edited.csv'", "noise")
+
+		job = "CREATE OR REPLACE JOB moved AS FROM '" + topic + "%s' (on_error = 'skip') FOLLOW INTO 'moved.csv'"
+		u.run(fmt.Sprintf(job, ""))
+		u.awaitRows("FROM 'moved.csv'", "1", "3")
+		u.run(fmt.Sprintf(job, "?security.protocol=PLAINTEXT"))
+		k.Produce(t, "edited", messages(0, `4={"n":4}`)...)
+		u.awaitRows("FROM 'moved.csv'", "1", "3", "4")
+	})
+
 	t.Run("too many rejected rows", func(t *testing.T) {
 		u, topic := owner.in(t), k.CreateTopic(t, "noisy", 1)
 		k.Produce(t, "noisy", messages(0, `{"n":1}`, "noise")...)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -95,6 +96,23 @@ func TestKafkaReads(t *testing.T) {
 		u.expectError("FROM '"+k.CreateTopic(t, "empty", 1)+"'", "has no messages")
 	})
 
+	// The aborted messages expand beyond the limit of a fetch, and so do the committed ones.
+	t.Run("highly compressed messages", func(t *testing.T) {
+		u, topic := owner.in(t), k.CreateTopic(t, "compressed", 1)
+		producer := k.NewClient(t, kgo.TransactionalID("compressor"), kgo.DefaultProduceTopic("compressed"),
+			kgo.ProducerBatchCompression(kgo.ZstdCompression()))
+		for _, end := range []kgo.TransactionEndTry{kgo.TryAbort, kgo.TryCommit} {
+			check(t, producer.BeginTransaction())
+			large := slices.Repeat([]string{strings.Repeat("x", 900_000)}, 25)
+			check(t, producer.ProduceSync(t.Context(), messages(0, large...)...).FirstErr())
+			check(t, producer.EndTransaction(t.Context(), end))
+		}
+		u.awaitRows("SELECT count(*), min(_offset), sum(length(line)) FROM '"+topic+"' (format = 'text')",
+			"25,26,22500000")
+		u.expect("FROM '"+topic+"' (columns = (n INT)) REJECTS INTO './large.parquet' AGGREGATE count(*)", "0")
+		u.expect("SELECT count(DISTINCT position) FROM './large.parquet'", "25")
+	})
+
 	t.Run("compacted topic", func(t *testing.T) {
 		u, topic := owner.in(t), k.CreateTopic(t, "users", 1)
 		k.Produce(t, "users", messages(0,
@@ -111,7 +129,7 @@ func TestKafkaReads(t *testing.T) {
 			`{"id":2}={"op":"c","before":null,"after":{"id":2,"v":"b"}}`,
 			`{"id":1}={"op":"u","before":null,"after":{"id":1,"v":"c"}}`,
 			`{"id":3}={"op":"c","before":null,"after":{"id":3,"v":"d"}}`,
-			`{"id":3}={"op":"d","before":{"id":3,"v":null},"after":null}`, `{"id":3}=`)...)
+			`{"id": 3}={"op":"d","before":{"id":3,"v":null},"after":null}`, `{"id":3}=`)...)
 		u.expect("FROM '"+topic+"' (format = 'debezium') SORT id", "1,c", "2,b")
 		u.expect("FROM '"+topic+"' (format = 'debezium', key = id) SORT id", "1,c", "2,b")
 		k.Produce(t, "changes", messages(0, `{"op":"t"}`)...)
@@ -132,6 +150,9 @@ func TestKafkaReads(t *testing.T) {
 		"ids/2": {"schema": `{"type":"record","name":"R","fields":[{"name":"n","type":"long"},
 			{"name":"name","type":"string","aliases":["old"]},{"name":"tag","type":["string","null"],"default":"none"},
 			{"name":"price","type":["null",{"type":"bytes","logicalType":"decimal","precision":5,"scale":2}],"default":null}]}`},
+		"ids/4": {"schemaType": "PROTOBUF", "schema": strings.Replace(protobufSchema, "int64 id", "int64 number", 1)},
+		"ids/5": {"schema": `{"type":"record","name":"R","fields":[
+			{"name":"price","type":{"type":"bytes","logicalType":"decimal","precision":5,"scale":1}}]}`},
 		"ids/3":         {"schemaType": "PROTOBUF", "schema": protobufSchema},
 		"guids/" + guid: {"schemaType": "PROTOBUF", "schema": protobufSchema},
 	})
@@ -148,6 +169,13 @@ func TestKafkaReads(t *testing.T) {
 		u.expect(from+" REJECTS INTO './rejected.csv' AGGREGATE count(*)", "2")
 		u.expect("SELECT position FROM './rejected.csv'", "2", "3")
 		u.expectError("FROM '"+topic+"' (format = 'avro')", "requires a schema registry")
+
+		topic = k.CreateTopic(t, "rescaled", 1)
+		k.Produce(t, "rescaled",
+			messages(0, "\x00\x00\x00\x00\x02\x00\x00\x02\x02\x02\x7b", "\x00\x00\x00\x00\x05\x02\x7b")...)
+		from = "SELECT price FROM '" + topic + "' (format = 'avro', registry = '" + registry + "'"
+		u.expectError(from+")", "1.23 would be rounded")
+		u.expect(from+", columns = (price DECIMAL(6,2)))", "1.23", "12.30")
 	})
 
 	t.Run("Protobuf", func(t *testing.T) {
@@ -161,6 +189,8 @@ func TestKafkaReads(t *testing.T) {
 		k.Produce(t, "protobuf", records...)
 		u.expect("SELECT id, len(tags), state FROM '"+topic+"' (format = 'protobuf', registry = '"+registry+"')",
 			"150,2,PAID", "7,0,NEW")
+		k.Produce(t, "protobuf", messages(0, "\x00\x00\x00\x00\x04"+secondMessageType+"\x08\x09")...)
+		u.expect("SELECT number FROM '"+topic+"' (format = 'protobuf', registry = '"+registry+"')", "150", "7", "9")
 	})
 }
 

@@ -1,11 +1,18 @@
 package pipelines
 
 import (
+	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
+	"net/http"
+	"net/url"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/rainsql/rainsql/test/clusters/process"
 	"github.com/rainsql/rainsql/test/services"
 )
 
@@ -60,6 +67,26 @@ func TestPostgresFollow(t *testing.T) {
 		db.Run(t, "ALTER TABLE altered RENAME v TO w; INSERT INTO altered VALUES (5, 'e')")
 		m.awaitOutput("job show altered", "failing", `column "v"`)
 		m.change("ALTER TABLE $t RENAME w TO v")
+	})
+
+	t.Run("starting over", func(t *testing.T) {
+		m := newMirror(owner.in(t), db, "renamed", simple)
+		query := " AS SELECT id, %s AS v FROM '" + db.URL + "/renamed' FOLLOW INTO '" + db.URL +
+			"/renamed_copy' (key = id%s)"
+		m.run("CREATE SAVEPOINT 'renamed/' FOR JOB renamed")
+		m.expectError("CREATE JOB restored FROM SAVEPOINT 'renamed/' AS SELECT id, v FROM '"+db.URL+
+			"/renamed' FOLLOW INTO '"+
+			db.URL+"/renamed_copy' (key = id)", "would never be deleted")
+		db.Run(t, "ALTER TABLE renamed RENAME v TO w; DELETE FROM renamed WHERE id = 1")
+		m.expectError("CREATE OR REPLACE JOB renamed"+fmt.Sprintf(query, "w", ""), "start with (mode = 'replace')")
+		db.Run(t, "INSERT INTO renamed_copy VALUES (9, 'stale')")
+		m.run("DROP JOB renamed; CREATE JOB renamed" + fmt.Sprintf(query, "w", ", mode = 'replace'"))
+		copied := func() string { return db.Run(t, "TABLE renamed_copy ORDER BY id") }
+		await(t, lines("2,b"), copied)
+		m.pause("renamed")
+		db.Run(t, "INSERT INTO renamed VALUES (3, 'c')")
+		m.run("RESUME JOB renamed")
+		await(t, lines("2,b", "3,c"), copied)
 	})
 
 	t.Run("partitions", func(t *testing.T) {
@@ -126,4 +153,65 @@ func TestReplicationSlot(t *testing.T) {
 	u.run("DROP JOB watched")
 	db.Start()
 	await(t, "0\n", slots)
+}
+
+// TestFrozenServer checks that a server that wakes up without a quorum does not recreate the slot
+// of a job that was dropped in the meantime.
+func TestFrozenServer(t *testing.T) {
+	t.Parallel()
+	db := services.StartPostgres(t, "fsync=off")
+	u, c := newCluster(t, 3, []string{db.URL})
+	newMirror(u, db, "zombie", "CREATE TABLE $t AS SELECT 1 AS id, 'a' AS v")
+	shown := strings.Join(strings.Fields(u.output("job", "show", "zombie")), " ")
+	driver := c.Servers[slices.IndexFunc(c.Servers, func(s *process.Server) bool {
+		return strings.Contains(shown, "driver "+s.Name)
+	})]
+	others := c.Others(driver)
+	slots := func() string { return db.Run(t, "SELECT count(*) FROM pg_replication_slots") }
+	driver.Freeze()
+	u.env = append(u.env, "RAINSQL_CONNECT="+others[0].Addr())
+	u.run("DROP JOB zombie")
+	await(t, "0\n", slots)
+	others[0].Freeze()
+	others[1].Freeze()
+	const connections = "SELECT count(*) > 0 FROM pg_stat_activity WHERE application_name = 'rainsql' AND query_start > "
+	now := strings.TrimSpace(db.Run(t, "SELECT quote_literal(now())"))
+	driver.Thaw()
+	await(t, "t\n", func() string { return db.Run(t, connections+now) })
+	time.Sleep(time.Second) // time for the wrong behavior; the right one has no visible effect
+	if got := slots(); got != "0\n" {
+		t.Errorf("there are %s slots", got)
+	}
+}
+
+// TestReadOnlyRequests checks that a link preview cannot change the broker or the database.
+func TestReadOnlyRequests(t *testing.T) {
+	t.Parallel()
+	k, db := services.StartKafka(t), services.StartPostgres(t, "fsync=off")
+	u, c := newCluster(t, 1, []string{k.URL, db.URL})
+	db.Run(t, "CREATE TABLE t AS SELECT 1 AS n; ALTER TABLE t REPLICA IDENTITY FULL")
+	u.run("TRANSFORM 1 AS n INTO '" + k.URL + "/t'")
+	for query, want := range map[string]string{
+		"FROM '" + db.URL + "/t'":                                   `{"n":1}`,
+		"FROM '" + db.URL + "/t' FOLLOW LIMIT 1":                    "not allowed to create one",
+		"FROM '" + db.URL + "' (query = 'SELECT 1')":                "read-only",
+		"FROM '" + k.URL + "/t' (group = 'billing') FOLLOW LIMIT 1": `{"n":1}`,
+	} {
+		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet,
+			"http://"+c.Servers[0].HTTPAddr()+"/query?q="+url.QueryEscape(query), nil)
+		check(t, err)
+		r.Header.Set("Via", "1.1 proxy")
+		response, err := http.DefaultClient.Do(r)
+		check(t, err)
+		body, err := io.ReadAll(response.Body)
+		if check(t, errors.Join(err, response.Body.Close())); !strings.Contains(string(body), want) {
+			t.Errorf("%s: got %s, want %s", query, body, want)
+		}
+	}
+	if offsets, _ := k.Admin.FetchOffsets(t.Context(), "billing"); len(offsets) > 0 {
+		t.Errorf("the group has offsets: %v", offsets)
+	}
+	u.expectError("CREATE JOB j AS FROM '"+k.URL+"/t' FOLLOW INTO 'postgres://test@"+db.Addr+
+		`/other/"x/../../postgres/y"'`,
+		"--allow-places")
 }

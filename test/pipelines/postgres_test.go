@@ -12,7 +12,7 @@ import (
 
 func TestPostgresReadsAndWrites(t *testing.T) {
 	t.Parallel()
-	db, owner := services.StartPostgres(t, "fsync=off"), newUser(t)
+	db, owner := services.StartPostgres(t, "fsync=off", "TimeZone=Europe/Paris"), newUser(t)
 
 	t.Run("pushdown", func(t *testing.T) {
 		u := owner.in(t)
@@ -35,6 +35,8 @@ func TestPostgresReadsAndWrites(t *testing.T) {
 			strings.Contains(plan, `"s" >`) {
 			t.Errorf("the plan lacks %s, or compares strings in PostgreSQL:\n%s", pushed, plan)
 		}
+		db.Run(t, "CREATE TABLE odd AS VALUES ('NaN'::numeric), (NULL), (1)")
+		u.expect("SELECT count(*) FROM '"+db.URL+"/odd' (on_error = 'null') WHERE column1 IS NULL", "2")
 		u.expectError("FROM '"+db.URL+"/mixd'", "did you mean mixed?")
 		db.Run(t, "CREATE SEQUENCE counter")
 		u.expectError("FROM '"+db.URL+"' (query = 'SELECT nextval(''counter'')')", "read-only")
@@ -92,6 +94,16 @@ func TestPostgresReadsAndWrites(t *testing.T) {
 		expectTable("7,h")
 		db.Run(t, "ALTER TABLE target DROP CONSTRAINT target_pkey")
 		u.expectError(write("(7, 'i')", "(key = id)"), "CREATE UNIQUE INDEX")
+
+		db.Run(t, `CREATE TABLE parent (id int PRIMARY KEY); CREATE TABLE child (id int REFERENCES parent ON DELETE CASCADE);
+			CREATE TABLE times (n int, local timestamp, instant timestamptz, day date, zone text DEFAULT current_setting('TimeZone'))`)
+		u.expectError("TRANSFORM 1 AS id INTO '"+db.URL+"/parent' (mode = 'replace')", "would also change table child")
+		u.run(`SET timezone = 'Asia/Tokyo'; TRANSFORM 2e0 AS n, TIMESTAMP '2026-01-01 20:00:00Z' AS local,
+			DATETIME '2026-01-01 20:00:00' AS instant, TIMESTAMP '2026-01-01 20:00:00Z' AS day INTO '` + db.URL + "/times'")
+		if got := db.Run(t,
+			"TABLE times"); got != lines("2,2026-01-02 05:00:00,2026-01-01 12:00:00+01,2026-01-02,Europe/Paris") {
+			t.Errorf("got %s", got)
+		}
 
 		u.run("TRANSFORM 1.50::DECIMAL(4,2) AS d, [1, NULL] AS l, {a: 'x'} AS s, DATE '2026-01-31' AS day INTO '" +
 			db.URL + "/created'")

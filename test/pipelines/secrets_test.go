@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/test/services"
 )
 
-const password = "c0rrect-h0rse"
+const password = "h0rse-b4t"
 
 func (u user) expectMasked(args ...string) {
 	u.t.Helper()
@@ -32,6 +32,7 @@ func (u user) expectMaskedURL(url string) {
 		"FROM 'URLmissing'", "FROM 'URL' (formt = 1)", "FROM 'URL' FILTER", "FROM 'URL' FILTER nope",
 		"FROM 'URL?bad=1'",
 		"FROM 'URL#'", "FROM 'URL' INTO 'URL2' (key = nope)", "CREATE VIEW v AS FROM 'URL'", "FROM 'URL",
+		"SELECT * 'URL'",
 		"FROM 'URL' FOLLOW LIMIT 1 INTO 'URL2'", "CREATE JOB masked AS FROM 'URL' FOLLOW INTO 'out.csv'",
 	} {
 		u.expectMasked("-c", strings.ReplaceAll(script, "URL", url))

@@ -2,6 +2,7 @@ package localjobs
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"github.com/rainsql/rainsql/cluster/admin"
@@ -93,7 +94,9 @@ func (j *job) info() *api.StreamInfo {
 	spec := j.def.Spec
 	info := &api.StreamInfo{
 		Id: j.def.ID, Name: spec.Name, Status: "running", User: spec.User, Text: report.Shorten(spec.Text),
-		CreatedMicros: j.def.Created.UnixMicro(), Reason: report.Shorten(j.reason),
+		CreatedMicros: j.def.Created.UnixMicro(),
+		Reason:        strings.Join(strings.Fields(j.reason), " "), // not shortened, because there is no "job show"
+
 	}
 	switch {
 	case j.def.Wanted == state.Pause:

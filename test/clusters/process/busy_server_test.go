@@ -115,7 +115,7 @@ func TestMemoryOfBusyServer(t *testing.T) {
 		rows, span, partitions = 1_000_000, min(*chaos, time.Minute), "PARTITION BY id % 4"
 	}
 	c := New(t, program(t), Options{Servers: 1, Args: []string{"--memory", "256MB"}})
-	s := busyServer{c.Servers[0].httpAddr()}
+	s := busyServer{c.Servers[0].HTTPAddr()}
 	if _, err := s.viaHTTP(t.Context(),
 		fmt.Sprintf("SELECT value AS id, 'customer-' || value::STRING || '-abcdefghijklmnopqrstuvwxyz' AS s FROM range(%d) INTO 'big.parquet'", rows)); err != nil {
 		t.Fatal(err)
@@ -188,7 +188,7 @@ func TestMemoryOfWideRows(t *testing.T) {
 	long(t)
 	const clients, maxResident = 4, 384_000_000
 	c := New(t, program(t), Options{Servers: 1, Args: []string{"--memory", "256MB"}})
-	s := busyServer{c.Servers[0].httpAddr()}
+	s := busyServer{c.Servers[0].HTTPAddr()}
 	load := func(columns int, columnType, value string, rows int) func(string) (string, error) {
 		return func(table string) (string, error) {
 			definitions := make([]string, columns)

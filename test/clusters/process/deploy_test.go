@@ -148,7 +148,7 @@ func TestUnit(t *testing.T) {
 	}
 	s.Start()
 	c.WaitUntil("it is ready", time.Minute, func() string {
-		resp, err := http.Get("http://" + s.httpAddr() + "/readyz")
+		resp, err := http.Get("http://" + s.HTTPAddr() + "/readyz")
 		if err != nil {
 			return err.Error()
 		}

@@ -228,7 +228,7 @@ func (s *Server) peak(t *testing.T) int64 {
 
 // heap saves a heap profile of the server and returns a message with its path.
 func (s *Server) heap(t *testing.T) string {
-	resp, err := http.Get("http://" + s.httpAddr() + "/debug/pprof/heap")
+	resp, err := http.Get("http://" + s.HTTPAddr() + "/debug/pprof/heap")
 	if err != nil {
 		return err.Error()
 	}

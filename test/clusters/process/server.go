@@ -248,15 +248,15 @@ func generation(cl *client.Client, name string, local bool) (uint64, error) {
 	return 0, err
 }
 
-// httpAddr returns the address of the server's HTTP endpoint.
-func (s *Server) httpAddr() string {
+// HTTPAddr returns the address of the server's HTTP endpoint.
+func (s *Server) HTTPAddr() string {
 	host, _, _ := net.SplitHostPort(s.addr)
 	return net.JoinHostPort(host, "7402")
 }
 
 // Metric returns the current value of the named metric.
 func (s *Server) Metric(name string) (float64, error) {
-	resp, err := http.Get("http://" + s.httpAddr() + "/metrics")
+	resp, err := http.Get("http://" + s.HTTPAddr() + "/metrics")
 	if err != nil {
 		return 0, err
 	}

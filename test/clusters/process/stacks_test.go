@@ -16,7 +16,7 @@ func (c *Cluster) stacks(t *testing.T) map[string]int {
 	t.Helper()
 	all := map[string]int{}
 	for _, s := range c.Servers {
-		resp, err := http.Get("http://" + s.httpAddr() + "/debug/pprof/goroutine?debug=1")
+		resp, err := http.Get("http://" + s.HTTPAddr() + "/debug/pprof/goroutine?debug=1")
 		if err != nil {
 			t.Fatal(s.Name, err)
 		}

@@ -35,10 +35,15 @@ type avroCodec struct {
 // newAvroCodec returns a codec for messages that were written with a schema. If the latest schema
 // is not nil, its fields that the messages lack are filled in from aliases and defaults. Unlike
 // full schema resolution, this keeps the fields that the latest schema has dropped.
-func newAvroCodec(written, latest *avro.Schema) *avroCodec {
+func newAvroCodec(written, latest *avro.Schema, declared types.Schema) *avroCodec {
 	var reader *avro.SchemaNode
 	if latest != nil && latest != written {
 		reader = latest.Root().ExpandReferences()
+		for i, f := range reader.Fields {
+			if _, isDeclared, _ := declared.Index(f.Name); isDeclared { // the declared type determines the rounding
+				withoutNull(&reader.Fields[i].Type).Scale = maxScale
+			}
+		}
 	}
 	return &avroCodec{written, newAvroNode(written.Root().ExpandReferences(), reader)}
 }
@@ -82,7 +87,7 @@ func withoutNull(n *avro.SchemaNode) *avro.SchemaNode {
 	}
 	rest := slices.DeleteFunc(slices.Clone(n.Branches), func(b avro.SchemaNode) bool { return b.Type == "null" })
 	if len(rest) == 1 {
-		return &rest[0]
+		return &n.Branches[slices.IndexFunc(n.Branches, func(b avro.SchemaNode) bool { return b.Type != "null" })]
 	}
 	return n
 }
@@ -91,7 +96,7 @@ func withoutNull(n *avro.SchemaNode) *avro.SchemaNode {
 // latest schema, or nil. Maps, unions and recursive types become JSON.
 func newAvroNode(n, latest *avro.SchemaNode) avroNode {
 	n, latest = withoutNull(n), withoutNull(latest)
-	if node, ok := logicalAvroNode(n); ok {
+	if node, ok := logicalAvroNode(n, latest); ok {
 		return node
 	}
 	switch {
@@ -126,7 +131,7 @@ func formatAs[T any](format func([]byte, T) []byte) func([]byte, any) []byte {
 }
 
 // logicalAvroNode returns the node for a logical type of Avro or of Kafka Connect.
-func logicalAvroNode(n *avro.SchemaNode) (_ avroNode, ok bool) {
+func logicalAvroNode(n, latest *avro.SchemaNode) (_ avroNode, ok bool) {
 	name, _ := n.Props["connect.name"].(string)
 	temporal, isTemporal := findTemporalType(name)
 	logical := ""
@@ -150,6 +155,9 @@ func logicalAvroNode(n *avro.SchemaNode) (_ avroNode, ok bool) {
 		return avroNode{column: types.STRING}, true
 	case logical == "decimal":
 		return avroNode{decimalType(n.Precision, n.Scale), formatAs(func(dst []byte, r *big.Rat) []byte {
+			if digits, _ := r.FloatPrec(); latest != nil && latest.LogicalType == logical && digits > latest.Scale {
+				return fmt.Appendf(dst, `"%s would be rounded"`, r.FloatString(digits)) // DECIMAL does not accept this
+			}
 			return append(dst, r.FloatString(n.Scale)...)
 		})}, true
 	case isTemporal && n.Type == "int":
@@ -187,7 +195,8 @@ func newAvroRecord(n, latest *avro.SchemaNode) avroNode {
 		name := f.Name
 		for i, other := range later {
 			isWritten := slices.ContainsFunc(n.Fields, func(g avro.SchemaField) bool { return g.Name == other.Name })
-			if other.Name == f.Name || !isWritten && slices.Contains(other.Aliases, f.Name) {
+			if other.Name == f.Name || !isWritten && (slices.Contains(other.Aliases, f.Name) ||
+				slices.Contains(f.Aliases, other.Name)) {
 				name, same = other.Name, &later[i].Type
 			}
 		}

@@ -6,6 +6,7 @@ package decode
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -28,8 +29,8 @@ type Config struct {
 	Key       []string     // the key option
 	Delimiter byte
 	Registry  *Registry // nil if there is none
-	// Latest is the value of Findings.Latest. It identifies the Avro schema whose defaults and
-	// aliases apply to older messages.
+	// Latest is the value of Findings.Latest. It identifies the schema to whose fields those of
+	// other schemas are mapped.
 	Latest string
 }
 
@@ -103,7 +104,9 @@ func (d *Decoder) valueObject(ctx context.Context, m *kgo.Record) (_ []byte, err
 	// Producers that use a JSON Schema put its ID before the JSON text.
 	if payload = bytes.TrimSpace(payload); len(payload) == 0 || payload[0] != '{' {
 		if isFramed {
-			return nil, invalidf("the message is not a JSON object, and starts like an Avro or Protobuf message")
+			return nil, &InvalidError{
+				Msg: "the message has a schema ID and is not a JSON object", Hint: "add format = 'avro' or 'protobuf'",
+			}
 		}
 		return nil, invalidf("the message is not a JSON object")
 	}
@@ -136,8 +139,13 @@ func (d *Decoder) Key(ctx context.Context, m *kgo.Record) ([]byte, error) {
 	ref, payload, isFramed := cutSchemaRef(m.Key, m.Headers, "__key_schema_id")
 	if !isFramed || d.Registry == nil {
 		if d.Format == "debezium" {
-			if _, inner := cutConnectSchema(m.Key); inner != nil {
-				return inner, nil
+			key := m.Key
+			if _, inner := cutConnectSchema(key); inner != nil {
+				key = inner
+			}
+			var compact bytes.Buffer
+			if json.Compact(&compact, key) == nil { // whitespace must not distinguish rows
+				return compact.Bytes(), nil
 			}
 		}
 		return m.Key, nil

@@ -35,7 +35,39 @@ func parseProtobuf(s *registeredSchema) (protoreflect.FileDescriptor, error) {
 	return compiled[0], nil
 }
 
-type protobufCodec struct{ file protoreflect.FileDescriptor }
+type protobufCodec struct {
+	file  protoreflect.FileDescriptor
+	names fieldNames
+}
+
+// fieldNames maps the fields that have another name in the latest schema to that name. Protobuf
+// identifies a field by its number.
+type fieldNames map[protoreflect.FieldDescriptor]string
+
+// newFieldNames compares the message types that have the same name. The latest schema may be nil.
+func newFieldNames(written, latest protoreflect.FileDescriptor) fieldNames {
+	names := fieldNames{}
+	var compare func(written, latest protoreflect.MessageDescriptors)
+	compare = func(written, latest protoreflect.MessageDescriptors) {
+		for i := range written.Len() {
+			old, now := written.Get(i), latest.ByName(written.Get(i).Name())
+			if now == nil {
+				continue
+			}
+			for k := range old.Fields().Len() {
+				f := old.Fields().Get(k)
+				if same := now.Fields().ByNumber(f.Number()); same != nil && same.Name() != f.Name() {
+					names[f] = string(same.Name())
+				}
+			}
+			compare(old.Messages(), now.Messages())
+		}
+	}
+	if latest != nil {
+		compare(written.Messages(), latest.Messages())
+	}
+	return names
+}
 
 // maxNesting limits the depth of messages and of their types.
 const maxNesting = 100
@@ -78,7 +110,7 @@ func (c protobufCodec) appendJSON(dst, payload []byte) ([]byte, error) {
 		return dst, invalidf("invalid Protobuf message: %.200v", err)
 	}
 	start := len(dst)
-	if dst = appendFields(dst, m); !utf8.Valid(dst[start:]) {
+	if dst = c.names.appendFields(dst, m); !utf8.Valid(dst[start:]) {
 		return dst, invalidf("invalid Protobuf message: a string is not valid UTF-8")
 	}
 	return dst, nil
@@ -153,22 +185,22 @@ func (b *typeBuilder) valueType(f protoreflect.FieldDescriptor) types.Type {
 
 // appendFields appends a message as a JSON object. A field that is not set is omitted if the schema
 // tracks its presence and gives it no default, and otherwise has its default value.
-func appendFields(dst []byte, m protoreflect.Message) []byte {
+func (n fieldNames) appendFields(dst []byte, m protoreflect.Message) []byte {
 	dst = append(dst, '{')
 	for i, fields := 0, m.Descriptor().Fields(); i < fields.Len(); i++ {
 		if f := fields.Get(i); !f.HasPresence() || m.Has(f) || f.HasDefault() && f.ContainingOneof() == nil {
-			dst = appendField(appendName(dst, string(f.Name())), f, m.Get(f))
+			dst = n.appendField(appendName(dst, cmp.Or(n[f], string(f.Name()))), f, m.Get(f))
 		}
 	}
 	return append(dst, '}')
 }
 
-func appendField(dst []byte, f protoreflect.FieldDescriptor, v protoreflect.Value) []byte {
+func (n fieldNames) appendField(dst []byte, f protoreflect.FieldDescriptor, v protoreflect.Value) []byte {
 	switch {
 	case f.IsList():
 		dst = append(dst, '[')
 		for i, list := 0, v.List(); i < list.Len(); i++ {
-			dst = appendProtobufValue(appendComma(dst), f, list.Get(i))
+			dst = n.appendProtobufValue(appendComma(dst), f, list.Get(i))
 		}
 		return append(dst, ']')
 	case f.IsMap():
@@ -179,14 +211,14 @@ func appendField(dst []byte, f protoreflect.FieldDescriptor, v protoreflect.Valu
 		slices.SortFunc(keys, func(a, b protoreflect.MapKey) int { return cmp.Compare(a.String(), b.String()) })
 		dst = append(dst, '{')
 		for _, key := range keys {
-			dst = appendProtobufValue(appendName(dst, key.String()), f.MapValue(), v.Map().Get(key))
+			dst = n.appendProtobufValue(appendName(dst, key.String()), f.MapValue(), v.Map().Get(key))
 		}
 		return append(dst, '}')
 	}
-	return appendProtobufValue(dst, f, v)
+	return n.appendProtobufValue(dst, f, v)
 }
 
-func appendProtobufValue(dst []byte, f protoreflect.FieldDescriptor, value protoreflect.Value) []byte {
+func (n fieldNames) appendProtobufValue(dst []byte, f protoreflect.FieldDescriptor, value protoreflect.Value) []byte {
 	switch v := value.Interface().(type) {
 	case protoreflect.Message:
 		switch fields := v.Descriptor().Fields(); {
@@ -194,9 +226,9 @@ func appendProtobufValue(dst []byte, f protoreflect.FieldDescriptor, value proto
 			at := time.Unix(v.Get(fields.Get(0)).Int(), v.Get(fields.Get(1)).Int())
 			return appendQuoted(dst, text.AppendTimestamp, arrow.Timestamp(at.UnixMicro()))
 		case isWrapper(v.Descriptor()) && fields.Get(0).Message() == nil:
-			return appendField(dst, fields.Get(0), v.Get(fields.Get(0)))
+			return n.appendField(dst, fields.Get(0), v.Get(fields.Get(0)))
 		}
-		return appendFields(dst, v)
+		return n.appendFields(dst, v)
 	case protoreflect.EnumNumber:
 		if known := f.Enum().Values().ByNumber(v); known != nil {
 			return text.AppendJSONString(dst, string(known.Name()))

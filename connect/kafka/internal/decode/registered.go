@@ -53,18 +53,19 @@ func (d *Decoder) findCodec(ctx context.Context, key codecKey) (codec, error) {
 
 func (d *Decoder) newCodec(ctx context.Context, key codecKey) (codec, error) {
 	parsed, err := d.parseSchema(ctx, key.schemaRef)
+	var latest any
+	if parsed != nil && err == nil && key.isValue && d.Latest != "" {
+		if latest, err = d.parseSchema(ctx, parseSchemaRef(d.Latest)); err != nil {
+			return nil, err
+		}
+	}
 	switch parsed := parsed.(type) {
 	case protoreflect.FileDescriptor:
-		return protobufCodec{parsed}, nil
+		reader, _ := latest.(protoreflect.FileDescriptor)
+		return protobufCodec{parsed, newFieldNames(parsed, reader)}, nil
 	case *avro.Schema:
-		var latest any
-		if key.isValue && d.Latest != "" {
-			if latest, err = d.parseSchema(ctx, parseSchemaRef(d.Latest)); err != nil {
-				return nil, err
-			}
-		}
 		reader, _ := latest.(*avro.Schema)
-		return newAvroCodec(parsed, reader), nil
+		return newAvroCodec(parsed, reader, d.Declared), nil
 	}
 	return jsonCodec{}, err
 }
