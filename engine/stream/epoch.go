@@ -144,10 +144,17 @@ func (st *continuousQuery) runEpoch(ctx context.Context, now time.Time) error {
 
 // advanceSources moves each source past the splits of the current epoch.
 func (st *continuousQuery) advanceSources() {
+	isCaughtUp := true
 	for _, path := range st.stream.Paths {
-		if fl := st.sources.follows[path]; len(fl.splits) > 0 {
+		fl := st.sources.follows[path]
+		if len(fl.splits) > 0 {
 			fl.follower.Advance()
 		}
+		bytes, _ := fl.follower.Lag()
+		isCaughtUp = isCaughtUp && bytes == 0
+	}
+	if isCaughtUp { // under steady load, there is always some lag again by the end of the epoch
+		st.laggingSince = time.Time{}
 	}
 }
 

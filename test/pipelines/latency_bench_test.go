@@ -62,13 +62,20 @@ func BenchmarkPostgresToView(b *testing.B) {
 				check(b, err)
 				return strings.TrimPrefix(rows, "total\n")
 			}
+			dir, err := queryclient.ContinuousJobs{Client: cl}.Folder(ctx, "totals")
+			check(b, err)
 			var latencies []float64
 			for b.Loop() {
 				time.Sleep(rand.N(50 * time.Millisecond))
 				began, want := time.Now(), fmt.Sprintln(len(latencies)+1)
 				probe("UPDATE orders SET amount = amount + 1 WHERE id = 0")
-				for total() != want {
-					if time.Sleep(2 * time.Millisecond); time.Since(began) > patience {
+				// Querying in a tight loop would take half of a small machine, so query once per epoch.
+				for seen := uint64(0); ; time.Sleep(2 * time.Millisecond) {
+					checkpoint, err := store.Stat(ctx, dir+engine.ProgressFile)
+					if check(b, err); checkpoint.Version != seen && total() == want {
+						break
+					}
+					if seen = checkpoint.Version; time.Since(began) > patience {
 						b.Fatal("the view has not changed")
 					}
 				}
