@@ -49,7 +49,7 @@ func (s *source) Open(ctx context.Context, split connect.Split, scan connect.Sca
 	scan.BatchRows = cmp.Or(scan.BatchRows, vec.MaxBatchRows)
 	ctx, cancel := context.WithCancel(ctx)
 	r := &reader{ctx: ctx, cancel: cancel, split: split, scan: scan}
-	r.next, r.stop = iter.Pull2(func(yield func(*connect.Batch, error) bool) {
+	r.next, r.stop = pull(func(yield func(*connect.Batch, error) bool) {
 		if reject := scan.Reject; reject != nil {
 			var rejected connect.RejectCounter
 			scan.Reject = func(row connect.Reject) {
