@@ -12,6 +12,9 @@ type Condition struct {
 	// (STRING, BYTES) or decimal128.Num (at the column's scale). It is nil for IsNull and NotNull,
 	// and is never NaN. It may also be a *Bound.
 	Value any
+	// Keys, if not nil, further limits the values of an integer column. Only WithBoundValue sets
+	// it, and a reader may ignore it.
+	Keys *KeySet
 }
 
 // OneOf is a condition that requires a string column to equal one of the given values.

@@ -19,10 +19,10 @@
 //
 // Filter conditions that compare a stored column with a constant are pushed down to the reader
 // (connect.Condition), which may omit the rows that fail them. The conditions are derived at run
-// time (exec/task/reader_conditions.go). The filter is still applied to every row that the reader
+// time (planner/dag/scan_conditions.go). The filter is still applied to every row that the reader
 // returns, so a reader is free to ignore the conditions. Some constants become known only while the
 // query runs (connect.Bound). A top-k operator requests only rows that sort before the last row it
-// holds, and a join requests only integer keys between the minimum and maximum of its build side.
+// holds, and a join requests only the integer keys of its build side (KeySet).
 // The scan below a top-k operator reads the most promising split first (exec/task/top_k_bound.go).
 //
 // Readers validate every size that a file declares, such as that of a page, a footer or a zstd

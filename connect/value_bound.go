@@ -13,7 +13,11 @@ type Bound struct {
 	Greatest bool
 	Sole     bool // rows beyond the bound are never used, so their other columns may hold any value
 	value    atomic.Pointer[any]
+	keys     atomic.Pointer[KeySet]
 }
+
+// SetKeys restricts the bound to the integers in a set. It must be called before Tighten.
+func (b *Bound) SetKeys(s *KeySet) { b.keys.Store(s) }
 
 // Tighten sets the bound to v if the bound is unset or v is tighter. The value has the same
 // representation as Condition.Value.
@@ -72,6 +76,6 @@ func (c Condition) WithBoundValue() (now Condition, ok bool) {
 	if v == nil {
 		return c, false
 	}
-	c.Value = *v
+	c.Value, c.Keys = *v, b.keys.Load()
 	return c, true
 }

@@ -16,7 +16,9 @@ import (
 func TestReaderOnLockedThread(t *testing.T) {
 	for _, calls := range []int{0, 1, 3, 4} {
 		started, ended, rows := false, false, 0
-		read := func(context.Context, connect.TableSplit, connect.Scan, *connect.Stats) iter.Seq2[*connect.Batch, error] {
+		read := func(
+			context.Context, connect.TableSplit, connect.Scan, *connect.Stats,
+		) iter.Seq2[*connect.Batch, error] {
 			return func(yield func(*connect.Batch, error) bool) {
 				started = true
 				defer func() { ended = true }()

@@ -3,6 +3,7 @@ package parquet
 import (
 	"bytes"
 	"cmp"
+	"unsafe"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
@@ -23,8 +24,9 @@ func applyCondition(a arrow.Array, c connect.Condition, matches []bool) {
 		return
 	}
 	if !valid.None() {
-		for i := range matches {
-			matches[i] = matches[i] && valid.Valid(i)
+		mask := bytesOfBools(matches)
+		for i := range mask {
+			mask[i] &= uint8(boolToInt(valid.Valid(i)))
 		}
 	}
 	if applyToNumbers(a, c, matches) {
@@ -44,13 +46,13 @@ func applyToNumbers(a arrow.Array, c connect.Condition, matches []bool) bool {
 	case int64:
 		switch a.DataType().ID() {
 		case arrow.INT8:
-			compareAll(vec.Values[int8](a), c.Op, want, matches)
+			applyToIntegers(vec.Values[int8](a), c, want, matches)
 		case arrow.INT16:
-			compareAll(vec.Values[int16](a), c.Op, want, matches)
+			applyToIntegers(vec.Values[int16](a), c, want, matches)
 		case arrow.INT32, arrow.DATE32:
-			compareAll(vec.Values[int32](a), c.Op, want, matches)
+			applyToIntegers(vec.Values[int32](a), c, want, matches)
 		case arrow.INT64, arrow.TIMESTAMP:
-			compareAll(vec.Values[int64](a), c.Op, want, matches)
+			applyToIntegers(vec.Values[int64](a), c, want, matches)
 		}
 		return true
 	case float64:
@@ -65,32 +67,41 @@ func applyToNumbers(a arrow.Array, c connect.Condition, matches []bool) bool {
 	return false
 }
 
+func applyToIntegers[T int8 | int16 | int32 | int64](vals []T, c connect.Condition, want int64, matches []bool) {
+	if c.Keys != nil {
+		connect.ClearAbsent(c.Keys, vals, matches)
+	} else {
+		compareAll(vals, c.Op, want, matches)
+	}
+}
+
 // compareAll clears matches[i] where the comparison is false. NaN is greater than all numbers, and
 // the constant, want, must not be NaN.
 func compareAll[T int8 | int16 | int32 | int64 | float32 | float64, N int64 | float64](
 	vals []T, op connect.Comparison, want N, matches []bool,
 ) {
-	vals = vals[:len(matches)]
+	mask := bytesOfBools(matches)
+	vals = vals[:len(mask)]
 	switch op {
 	case connect.Equal:
 		for i, v := range vals {
-			matches[i] = matches[i] && N(v) == want
+			mask[i] &= uint8(boolToInt(N(v) == want))
 		}
 	case connect.Less:
 		for i, v := range vals {
-			matches[i] = matches[i] && N(v) < want
+			mask[i] &= uint8(boolToInt(N(v) < want))
 		}
 	case connect.LessEqual:
 		for i, v := range vals {
-			matches[i] = matches[i] && N(v) <= want
+			mask[i] &= uint8(boolToInt(N(v) <= want))
 		}
 	case connect.Greater:
 		for i, v := range vals {
-			matches[i] = matches[i] && !(N(v) <= want)
+			mask[i] &= uint8(boolToInt(!(N(v) <= want)))
 		}
 	case connect.GreaterEqual:
 		for i, v := range vals {
-			matches[i] = matches[i] && !(N(v) < want)
+			mask[i] &= uint8(boolToInt(!(N(v) < want)))
 		}
 	}
 }
@@ -112,6 +123,11 @@ func rowTest(a arrow.Array, c connect.Condition) func(i int) bool {
 		}
 	}
 	return nil
+}
+
+// bytesOfBools returns the same memory as zeros and ones, which can be combined without branches.
+func bytesOfBools(b []bool) []uint8 {
+	return unsafe.Slice((*uint8)(unsafe.Pointer(unsafe.SliceData(b))), len(b))
 }
 
 func boolToInt(b bool) int {

@@ -50,13 +50,43 @@ func (r *execution) boundConditions(st *dag.Stage, at int, s *dag.Scan) (where [
 			}
 			return []connect.Condition{{Index: s.Columns[column].Index, Op: op, Value: b}}, first
 		case *dag.Join:
-			return r.joinKeyConditions(a, spec, s), nil
+			return r.joinChainConditions(a, s), nil
 		default:
 			return nil, nil
 		}
 	}
 	return nil, nil
 }
+
+// joinChainConditions returns the conditions for a join, and for the joins in the same stage that
+// its rows go on to probe.
+func (r *execution) joinChainConditions(a downstreamOperator, s *dag.Scan) (where []connect.Condition) {
+	for st, ok := a.stage, true; ok && a.stage == st && len(where) < maxJoinConditions; a, ok = r.nextOperator(a) {
+		switch spec := st.Ops[a.at].Spec.(type) {
+		case *dag.Filter:
+		case *dag.Project:
+			a.from = a.passedColumns(spec)
+		case *dag.Join:
+			where = append(where, r.joinKeyConditions(a, spec, s)...)
+			if spec.Kind.KeepsBuild() {
+				return where // removing probe rows would add unmatched build rows
+			}
+			from := make([]int, len(spec.Out))
+			for i, at := range spec.Out {
+				if from[i] = -1; at < len(spec.ProbeTypes) {
+					from[i] = a.positionOf(at)
+				}
+			}
+			a.from = from
+		default:
+			return where
+		}
+	}
+	return where
+}
+
+// maxJoinConditions limits the work that a long chain of joins adds to a scan.
+const maxJoinConditions = 16
 
 // joinKeyConditions returns the conditions for the integer keys of a join whose probe side is a
 // scan.

@@ -127,8 +127,15 @@ func (b *builder) buildAggregatePhase(n *logical.AggregatePhase) *stageOutput {
 	for _, a := range n.Of.Aggs {
 		spec.Aggs = append(spec.Aggs, Agg{a.Call.Rewrite(withoutColumnIDs)})
 	}
-	s := b.keepColumns(b.gatherInOneTask(b.buildNode(n.Input)), n.StateColumns())
+	s := b.buildNode(n.Input)
+	if !n.Parallel {
+		s = b.gatherInOneTask(s)
+	}
+	if s = b.keepColumns(s, n.StateColumns()); s.stage.Tasks > 1 && !n.Grouped {
+		s = b.addExchange(s, b.cfg.Parallelism, Edge{Kind: Hash, Keys: firstIntegers(len(n.Of.Keys))})
+	}
 	s.addOperator(spec.forStates(n.Of, Mode(n.Phase)))
+	s.inFile = false
 	s.cols = n.Columns()
 	return s
 }

@@ -41,7 +41,7 @@ func New(ctx context.Context, bound *logical.Sink, cfg Config) (*Plan, error) {
 		hidden.Size, hidden.Figures = -int64(len(scans)), nil
 		return &hidden
 	})
-	optimized := optimize.ApplyRules(ctx, bound, cfg.DisabledRules, nil)
+	optimized := optimize.ApplyRules(ctx, bound, optimize.DisabledForStreams(cfg.DisabledRules), nil)
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}

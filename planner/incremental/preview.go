@@ -26,7 +26,7 @@ func (p *Plan) Preview(ctx context.Context, k Clock, inputs Inputs, now time.Tim
 		plan.Names = append(plan.Names, col.Name)
 	}
 	hasRows := true
-	plan = optimize.ReplaceScans(optimize.ApplyRules(ctx, plan, p.cfg.DisabledRules, nil),
+	plan = optimize.ReplaceScans(optimize.ApplyRules(ctx, plan, optimize.DisabledForStreams(p.cfg.DisabledRules), nil),
 		func(s *logical.Scan) logical.Node {
 			rows := inputs.NewRows(s)
 			if hasRows = rows != nil; !hasRows {

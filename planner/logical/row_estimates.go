@@ -83,6 +83,13 @@ func (s *Sizes) estimateRows(n Node) float64 {
 			keys[i] = k.Expr
 		}
 		return s.groupCount(s.Rows(n.Input), keys)
+	case *AggregatePhase:
+		switch {
+		case n.Phase == Partial && n.Parallel:
+			return s.Groups(n.Input, itemColumns(n.Of.Keys))
+		case n.Parallel && !n.Grouped:
+			return s.Rows(n.Of.With(n.Inputs()))
+		}
 	case *Distinct:
 		keys := make([]expr.Expr, len(n.On))
 		for i, c := range n.On {

@@ -151,44 +151,6 @@ func (n *Chunked) With(in []Node) Node { c := *n; c.Input = in[0]; return &c }
 
 func (n *Chunked) describe() string { return "in chunks: " + n.What }
 
-// A Phase is one step of an aggregation that is computed from intermediate states.
-type Phase string
-
-// The phases of an aggregation.
-const (
-	Partial Phase = "partial" // from rows to states
-	Combine Phase = "combine" // from states to one state per group
-	Final   Phase = "final"   // from states to results
-)
-
-// AggregatePhase computes one phase of the aggregate in its Of field. That aggregate's own input is
-// ignored. States lists the columns that hold the states of all the aggregate calls, in order.
-type AggregatePhase struct {
-	Input  Node
-	Phase  Phase
-	Of     *Aggregate
-	States []Column
-}
-
-// Columns implements Node.
-func (n *AggregatePhase) Columns() []Column {
-	if n.Phase == Final {
-		return n.Of.Columns()
-	}
-	return n.StateColumns()
-}
-
-// StateColumns returns the keys followed by the states.
-func (n *AggregatePhase) StateColumns() []Column { return append(itemColumns(n.Of.Keys), n.States...) }
-
-// Inputs implements Node.
-func (n *AggregatePhase) Inputs() []Node { return []Node{n.Input} }
-
-// With implements Node.
-func (n *AggregatePhase) With(in []Node) Node { c := *n; c.Input = in[0]; return &c }
-
-func (n *AggregatePhase) describe() string { return string(n.Phase) + " " + n.Of.describe() }
-
 // StateFiles specifies where the Stateful nodes of a plan keep their state. See dag.StateFiles.
 type StateFiles struct {
 	Runs       []string

@@ -66,6 +66,10 @@ func (s *Sizes) addDomainsOf(n Node) {
 		d.addItems(n.Items)
 	case *Aggregate:
 		d.addItems(n.Keys)
+	case *AggregatePhase:
+		if n.Parallel {
+			d.addItems(n.Of.Keys)
+		}
 	case *SharedScan:
 		for _, c := range n.Out {
 			d.unite(c.ID, c.From)
@@ -202,4 +206,40 @@ func (s *Sizes) originRows(n Node, ids map[int]bool) []float64 {
 		return out
 	}
 	return []float64{s.Rows(n)}
+}
+
+// Groups estimates the number of distinct combinations of the given columns of n. It assumes that
+// the columns are independent, and that a column without statistics is unique, so it tends to be
+// too high.
+func (s *Sizes) Groups(n Node, cols []Column) float64 {
+	rows, all := s.Rows(n), 1.0
+	for _, c := range cols {
+		all = math.Min(rows, all*s.valuesIn(n, c))
+	}
+	return math.Max(1, all)
+}
+
+// valuesIn estimates the number of distinct values of a column of n. Unlike the column's domain, it
+// takes into account the filters on the table that the column comes from.
+func (s *Sizes) valuesIn(n Node, c Column) float64 {
+	values := s.Rows(n)
+	if all, ok := s.estimateDomains().distinctValues(c.Ref()); ok {
+		values = math.Min(values, all)
+	}
+	switch n := n.(type) {
+	case *Scan:
+		if all, ok := s.exactDistinctValues(c.Ref()); ok && n.Filter != nil {
+			own := slices.DeleteFunc(slices.Clone(Conjuncts(n.Filter)), func(e expr.Expr) bool {
+				return !slices.Equal(expr.Columns(e), []int{c.ID})
+			})
+			values = math.Min(values, all*s.selectivityOfAll(own))
+		}
+	case *Join, *Filter:
+		for _, in := range n.Inputs() {
+			if HasColumn(in, c.ID) {
+				values = math.Min(values, s.valuesIn(in, c))
+			}
+		}
+	}
+	return math.Max(1, values)
 }

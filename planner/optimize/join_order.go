@@ -50,15 +50,7 @@ func joinOrder(ctx context.Context, plan *logical.Sink) *logical.Sink {
 }
 
 func canReorder(j *logical.Join) bool {
-	if j.Kind != logical.InnerJoin || j.Out != nil {
-		return false
-	}
-	for _, e := range logical.Exprs(j) {
-		if expr.CanFail(e) || expr.Volatile(e) {
-			return false
-		}
-	}
-	return true
+	return j.Kind == logical.InnerJoin && j.Out == nil && hasSafeConditions(j)
 }
 
 // A joinGraph is a set of joined tables and the conditions between them.

@@ -8,6 +8,7 @@ package optimize
 
 import (
 	"context"
+	"maps"
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/planner/logical"
@@ -19,6 +20,25 @@ type Rule struct {
 	Apply func(context.Context, *logical.Sink) *logical.Sink
 }
 
+// boundedRules lists the rules that do not apply to continuous queries. A checkpoint identifies its
+// state by the operators of the plan, so a rule that changes them would keep a job from resuming
+// after an upgrade.
+var boundedRules = []string{
+	"outer-to-inner", "constant-keys", "filter-shared", "delay-outer-joins", "offset-keys", "case-to-filter",
+	"roll-up", "aggregate-early",
+}
+
+// DisabledForStreams returns the given set of disabled rules, plus those that apply only to bounded
+// queries.
+func DisabledForStreams(off map[string]bool) map[string]bool {
+	out := map[string]bool{}
+	maps.Copy(out, off)
+	for _, name := range boundedRules {
+		out[name] = true
+	}
+	return out
+}
+
 // Rules returns the rules in the order in which they run.
 func Rules() []Rule {
 	return []Rule{
@@ -28,15 +48,23 @@ func Rules() []Rule {
 		{"bare-columns", bareColumns},
 		{"factor-or", factorOr},
 		{"push-filters", pushFilters},
+		{"outer-to-inner", outerToInner},
+		{"constant-keys", constantKeys},
 		{"imply-filters", implyFilters},
 		{"push-shared", pushShared},
+		{"filter-shared", filterShared},
 		{"mark-joins", markJoins},
 		{"push-semi", pushSemi},
+		{"delay-outer-joins", delayOuterJoins},
 		{"join-order", joinOrder},
+		{"offset-keys", offsetKeys},
 		{"order-conditions", orderConditions},
 		{"top-k", topK},
 		{"prune-columns", pruneColumns},
 		{"nested-fields", nestedFields},
+		{"case-to-filter", caseToFilter},
+		{"roll-up", rollUp},
+		{"aggregate-early", aggregateEarly},
 		{"common-expressions", commonExpressions},
 		{"merge-projects", mergeProjects},
 		{"group-values", groupValues},

@@ -126,6 +126,16 @@ func (p *columnPruner) prune(n logical.Node, needed columnSet) logical.Node {
 		return p.pruneExtend(n, needed)
 	case *logical.Aggregate:
 		return p.pruneAggregate(n, needed)
+	case *logical.AggregatePhase:
+		below := columnSet{}
+		if n.Phase != logical.Partial {
+			below.addColumns(n.StateColumns())
+			return withInput(n, p.prune(n.Input, below))
+		}
+		for _, e := range logical.Exprs(n.Of) {
+			below.addColumnsOf(e)
+		}
+		return withInput(n, p.prune(n.Input, below))
 	case *logical.Distinct:
 		below := columnSet{}
 		if n.Ordered {

@@ -14,13 +14,9 @@ func pushSemi(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	sizes := logical.NewSizes(plan)
 	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
 		j, ok := n.(*logical.Join)
-		if !ok || j.Kind != logical.SemiJoin && j.Kind != logical.AntiJoin || len(j.Keys) == 0 {
+		if !ok || j.Kind != logical.SemiJoin && j.Kind != logical.AntiJoin || len(j.Keys) == 0 ||
+			!hasSafeConditions(j) {
 			return n
-		}
-		for _, e := range logical.Exprs(j) {
-			if expr.CanFail(e) || expr.Volatile(e) {
-				return n
-			}
 		}
 		return pushSemiJoin(j, j.Left, sizes)
 	})

@@ -69,7 +69,8 @@ func BenchmarkPostgresToView(b *testing.B) {
 				time.Sleep(rand.N(50 * time.Millisecond))
 				began, want := time.Now(), fmt.Sprintln(len(latencies)+1)
 				probe("UPDATE orders SET amount = amount + 1 WHERE id = 0")
-				// Querying in a tight loop would take half of a small machine, so query once per epoch.
+				// Querying in a tight loop would take half of a small machine, so query once per
+				// epoch.
 				for seen := uint64(0); ; time.Sleep(2 * time.Millisecond) {
 					checkpoint, err := store.Stat(ctx, dir+engine.ProgressFile)
 					if check(b, err); checkpoint.Version != seen && total() == want {

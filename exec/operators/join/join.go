@@ -132,7 +132,7 @@ func (j *Join) addBuild(b *op.Batch) error {
 		return err
 	}
 	defer func() { vec.ReleaseAll(keys) }()
-	j.recordKeyRange(keys)
+	j.recordKeys(keys)
 	if j.spec.In {
 		if err := j.in.add(keys, b.Len()); err != nil {
 			return err

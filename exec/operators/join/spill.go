@@ -14,7 +14,7 @@ import (
 // memoryNeeded returns the memory needed to finish the build side: up to two copies of the rows,
 // plus the range index.
 func (j *Join) memoryNeeded() int64 {
-	n := 2*j.build.bytes() + j.in.table.Bytes()
+	n := 2*j.build.bytes() + j.in.table.Bytes() + j.recordedKeyBytes()
 	if j.ranges != nil {
 		n += indexBytesPerRow * int64(j.build.buffer.Len())
 	}

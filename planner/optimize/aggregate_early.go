@@ -1,0 +1,174 @@
+package optimize
+
+import (
+	"context"
+	"slices"
+
+	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/planner/logical"
+)
+
+// aggregateEarly moves the partial phase of an aggregate below the joins that only add its grouping
+// keys. For example, sales are summed by product ID before they are joined with the product names.
+// A state that the joins repeat or drop has the same effect as repeating or dropping its rows, so
+// the rule needs no knowledge of unique keys.
+func aggregateEarly(ctx context.Context, plan *logical.Sink) *logical.Sink {
+	sizes, columns, changed := logical.NewSizes(plan), &columnAllocator{plan: plan}, false
+	// statesOf returns a node with the keys and states of agg, or nil if that would not save work.
+	statesOf := func(agg *logical.Aggregate, states []logical.Column) (logical.Node, []logical.Column) {
+		if len(agg.Keys) == 0 || !canSplitIntoPhases(agg, sizes) || slices.ContainsFunc(agg.Aggs, canFailEarly) {
+			return nil, nil
+		}
+		side, keys := cheapestEarlyInput(agg, sizes)
+		if side == nil {
+			return nil, nil
+		}
+		partial := columns.partialPhase(side, passedItems(keys), agg.Aggs)
+		partial.Parallel = true
+		if changed = true; states != nil {
+			partial.States = states
+		}
+		items := slices.Concat(agg.Keys, passedItems(partial.States))
+		return &logical.Project{Input: replaceJoinInput(agg.Input, side, partial), Items: items}, partial.States
+	}
+	out := transformPlan(ctx, plan, func(n logical.Node) logical.Node {
+		switch n := n.(type) {
+		case *logical.Aggregate:
+			if input, states := statesOf(n, nil); input != nil {
+				return mergePhase(logical.Final, input, columnsOfItems(n.Keys), states, n.Aggs)
+			}
+		case *logical.AggregatePhase:
+			if n.Phase != logical.Partial {
+				break
+			}
+			if input, _ := statesOf(withInput(n.Of, n.Input).(*logical.Aggregate), n.States); input != nil {
+				return input
+			}
+		}
+		return n
+	})
+	if !changed {
+		return plan
+	}
+	return pruneColumns(ctx, out)
+}
+
+// canFailEarly reports whether an aggregate could fail on rows that a later join would remove.
+func canFailEarly(a logical.AggItem) bool {
+	const countDigits = 19 // the digits of the largest row count
+	if slices.ContainsFunc(a.Call.Exprs(), func(e expr.Expr) bool { return !isSafeArithmetic(e) }) {
+		return true
+	}
+	switch a.Call.Fn {
+	case "count", "min", "max":
+		return false
+	case "sum", "avg":
+		t := a.Call.Args[0].Type()
+		return !t.IsInt() && !t.IsFloat() && (t.Kind != types.Decimal || t.Precision+countDigits > maxDecimalDigits)
+	}
+	return true
+}
+
+// These are the relative costs of processing one row.
+const (
+	joinCost    = 2.0
+	groupCost   = 2.0 // finding and updating a group, apart from the keys
+	keyCost     = 1.0
+	textKeyCost = 3.0
+	// maxEarlyCost is the share of the original cost below which the rule applies. The margin
+	// allows for errors in the estimates.
+	maxEarlyCost = 0.7
+)
+
+func groupingCost(keys []logical.Column) float64 {
+	cost := groupCost
+	for _, k := range keys {
+		if k.Type.Kind == types.String {
+			cost += textKeyCost
+		} else {
+			cost += keyCost
+		}
+	}
+	return cost
+}
+
+// cheapestEarlyInput returns the input of a join below agg that is best aggregated first, and the
+// columns to group it by. It returns nil if there is none.
+func cheapestEarlyInput(agg *logical.Aggregate, sizes *logical.Sizes) (best logical.Node, keys []logical.Column) {
+	arguments, read := columnSet{}, columnSet{}
+	for _, a := range agg.Aggs {
+		for _, e := range a.Call.Exprs() {
+			arguments.addColumnsOf(e)
+		}
+	}
+	for _, k := range agg.Keys {
+		read.addColumnsOf(k.Expr)
+	}
+	above := sizes.Rows(agg.Input) * groupingCost(columnsOfItems(agg.Keys)) // the cost of the nodes above n
+	bestSaving := 0.0
+	for n, depth := agg.Input, 0; depth < maxSearchedTables; depth++ {
+		j, ok := n.(*logical.Join)
+		if !ok || slices.ContainsFunc(logical.Exprs(j), expr.Volatile) {
+			break
+		}
+		if n = sideWithArguments(j, arguments, sizes); n == nil {
+			break
+		}
+		for _, e := range logical.Exprs(j) {
+			read.addColumnsOf(e)
+		}
+		rows, by := sizes.Rows(n), read.filter(n.Columns())
+		above += rows * joinCost
+		if len(by) == 0 ||
+			slices.ContainsFunc(by, func(c logical.Column) bool { return !hasOneRepresentation(c.Type) }) {
+			continue
+		}
+		// States that come from different tasks or need an exchange cost about twice as much as
+		// rows.
+		cost := rows*groupingCost(by) + 2*above*sizes.Groups(n, by)/rows
+		if saving := maxEarlyCost*above - cost; saving > bestSaving {
+			best, keys, bestSaving = n, by, saving
+		}
+	}
+	return best, keys
+}
+
+// sideWithArguments returns the larger input of j that has all the given columns and is never
+// padded with NULLs, or nil.
+func sideWithArguments(j *logical.Join, arguments columnSet, sizes *logical.Sizes) (side logical.Node) {
+	hasAll := func(n logical.Node) bool { return len(arguments.filter(n.Columns())) == len(arguments) }
+	if j.Kind != logical.RightJoin && j.Kind != logical.FullJoin && hasAll(j.Left) {
+		side = j.Left
+	}
+	if j.Kind == logical.InnerJoin && hasAll(j.Right) && sizes.Rows(j.Right) > sizes.Rows(side) {
+		side = j.Right
+	}
+	return side
+}
+
+// replaceJoinInput replaces a node below a tree of joins. The joins above it then output all their
+// columns.
+func replaceJoinInput(n, old, replacement logical.Node) logical.Node {
+	if n == old {
+		return replacement
+	}
+	j, ok := n.(*logical.Join)
+	if !ok {
+		return n
+	}
+	out := *j
+	if out.Left = replaceJoinInput(j.Left, old, replacement); out.Left == j.Left {
+		if out.Right = replaceJoinInput(j.Right, old, replacement); out.Right == j.Right {
+			return n
+		}
+	}
+	out.Out = nil
+	return &out
+}
+
+// hasOneRepresentation reports whether equal values of a type are indistinguishable.
+func hasOneRepresentation(t types.Type) bool {
+	return t.IsInt() || t.HasClock() || t.Kind == types.Date || t.Kind == types.String || t.Kind == types.Bool ||
+		t.Kind == types.Decimal
+}
