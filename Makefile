@@ -273,6 +273,12 @@ $(BIN)/mutants: $(wildcard internal/tools/mutants/*)
 bench: build ## Compare with DuckDB and Polars, and write bench/engines/RESULTS.md; QUICK=1 is faster (needs Python 3)
 	sh bench/engines/install.sh
 	bench/engines/work/venv/bin/python bench/engines/run.py $(BIN)/rainsql $(if $(QUICK),--quick)
+	$(MAKE) bench-standard $(if $(QUICK),ARGS='--suites tpcds --runs 1')
+
+.PHONY: bench-standard
+bench-standard: build ## Compare ClickBench and TPC-DS with DuckDB, and write bench/standard/RESULTS.md; takes ARGS (needs Python 3.10)
+	sh bench/standard/install.sh
+	bench/standard/work/venv/bin/python bench/standard/run.py $(BIN)/rainsql $(ARGS)
 
 .PHONY: bench-parts
 bench-parts: ## Run the Go microbenchmarks
@@ -294,7 +300,7 @@ damage: ## Corrupt a byte in a server's data directory CHANGES times (default 50
 
 PYTHON_ENV = $(abspath $(BIN))/python
 # The benchmark scripts that are linted too, relative to bench/flink.
-TYPED_BENCH = --config pyproject.toml *.py ../spark/nexmark_streams.py
+TYPED_BENCH = --config pyproject.toml *.py ../spark/nexmark_streams.py ../standard/*.py
 .PHONY: python
 python: build ## Build the Python wheel into dist, then lint and test it (needs Python 3.10)
 	@test -x $(PYTHON_ENV)/bin/pip || python3 -m venv $(PYTHON_ENV)
@@ -304,6 +310,7 @@ python: build ## Build the Python wheel into dist, then lint and test it (needs 
 	$(PYTHON_ENV)/bin/pip install --quiet --disable-pip-version-check "rainsql[dev] @ file://$$(ls $(CURDIR)/dist/rainsql-*.whl)" hatchling
 	cd python && $(PYTHON_ENV)/bin/ruff check . && $(PYTHON_ENV)/bin/ruff format --check . && $(PYTHON_ENV)/bin/mypy && $(PYTHON_ENV)/bin/pytest -q
 	cd bench/flink && $(PYTHON_ENV)/bin/ruff check $(TYPED_BENCH) && $(PYTHON_ENV)/bin/ruff format --check $(TYPED_BENCH) && $(PYTHON_ENV)/bin/mypy
+	cd bench/flink && $(PYTHON_ENV)/bin/mypy ../standard/*.py
 
 .PHONY: clients
 CLIENTS = $(abspath $(BIN))/clients

@@ -84,10 +84,9 @@ func (s *Sizes) estimateRows(n Node) float64 {
 		}
 		return s.groupCount(s.Rows(n.Input), keys)
 	case *AggregatePhase:
-		switch {
-		case n.Phase == Partial && n.Parallel:
-			return s.Groups(n.Input, itemColumns(n.Of.Keys))
-		case n.Parallel && !n.Grouped:
+		// A partial phase is assumed to output every row, as it does if its groups do not fit in
+		// the cache. A join must not broadcast it because of a lower estimate.
+		if n.Parallel && !n.Grouped {
 			return s.Rows(n.Of.With(n.Inputs()))
 		}
 	case *Distinct:

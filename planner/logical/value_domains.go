@@ -66,10 +66,6 @@ func (s *Sizes) addDomainsOf(n Node) {
 		d.addItems(n.Items)
 	case *Aggregate:
 		d.addItems(n.Keys)
-	case *AggregatePhase:
-		if n.Parallel {
-			d.addItems(n.Of.Keys)
-		}
 	case *SharedScan:
 		for _, c := range n.Out {
 			d.unite(c.ID, c.From)

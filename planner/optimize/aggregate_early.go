@@ -25,7 +25,6 @@ func aggregateEarly(ctx context.Context, plan *logical.Sink) *logical.Sink {
 			return nil, nil
 		}
 		partial := columns.partialPhase(side, passedItems(keys), agg.Aggs)
-		partial.Parallel = true
 		if changed = true; states != nil {
 			partial.States = states
 		}
@@ -81,6 +80,10 @@ const (
 	maxEarlyCost = 0.7
 )
 
+// maxEarlyGroups limits the estimated number of groups. A partial phase holds only so many groups at
+// a time, so with far more of them it would merge few rows.
+const maxEarlyGroups = 500_000
+
 func groupingCost(keys []logical.Column) float64 {
 	cost := groupCost
 	for _, k := range keys {
@@ -124,10 +127,11 @@ func cheapestEarlyInput(agg *logical.Aggregate, sizes *logical.Sizes) (best logi
 			slices.ContainsFunc(by, func(c logical.Column) bool { return !hasOneRepresentation(c.Type) }) {
 			continue
 		}
+		groups := sizes.Groups(n, by)
 		// States that come from different tasks or need an exchange cost about twice as much as
 		// rows.
-		cost := rows*groupingCost(by) + 2*above*sizes.Groups(n, by)/rows
-		if saving := maxEarlyCost*above - cost; saving > bestSaving {
+		cost := rows*groupingCost(by) + 2*above*groups/rows
+		if saving := maxEarlyCost*above - cost; saving > bestSaving && groups <= maxEarlyGroups {
 			best, keys, bestSaving = n, by, saving
 		}
 	}
