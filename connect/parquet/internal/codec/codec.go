@@ -83,7 +83,9 @@ func Unpack(c meta.Codec, dst, src []byte) error {
 		if n != len(dst) {
 			return errSize
 		}
-		_, err = s2.Decode(dst, src)
+		if !decodeSnappy(dst, src) { // s2 is portable, and also reports what is wrong with a block
+			_, err = s2.Decode(dst, src)
+		}
 		return err
 	case meta.Zstd:
 		d, err := zstdDecoder()
