@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"math"
 	"math/bits"
+	"unsafe"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/decimal128"
@@ -11,6 +12,7 @@ import (
 	"github.com/rainsql/rainsql/expr/functions"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/simd"
 )
 
 // A columnFilter compares a column with a constant, which is the most common kind of filter. It
@@ -152,6 +154,9 @@ func (n *columnFilter) pickText(a arrow.Array, f *frame, k []byte, out []int32) 
 		vec.SetRowIndexes(out)
 		return len(out), true
 	}
+	if found, ok := eq.PickShort(f.sel, want, out); ok {
+		return found, true
+	}
 	j := 0
 	for i := range f.n {
 		out[j] = int32(i)
@@ -205,13 +210,8 @@ func pickInts[T int8 | int16 | int32 | int64](vals []T, sel []int32, lo, hi int6
 	j := 0
 	if sel == nil {
 		vals = vals[:len(out)]
-		// A condition on a sorted column usually holds for a whole batch or not at all.
-		from := leadingInRange(vals, uint64(lo), width)
-		if j = from; from > 0 {
-			vec.SetRowIndexes(out[:from])
-		} else if width != math.MaxUint64 {
-			from = leadingInRange(vals, uint64(lo)+width+1, ^width-1)
-		}
+		var from int
+		from, j = pickIntsInBulk(vals, uint64(lo), width, out)
 		for i, x := range vals[from:] {
 			out[j] = int32(from + i)
 			if uint64(int64(x))-uint64(lo) <= width {
@@ -227,6 +227,50 @@ func pickInts[T int8 | int16 | int32 | int64](vals []T, sel []int32, lo, hi int6
 		}
 	}
 	return j
+}
+
+// pickIntsInBulk selects, from a prefix of the values, those between lo and lo+width, modulo 2^64.
+// It returns the length of the prefix and the number of positions that it has written.
+func pickIntsInBulk[T int8 | int16 | int32 | int64](vals []T, lo, width uint64, out []int32) (done, found int) {
+	var marks [vec.MaxBatchRows / 32]uint32
+	if from, span, ok := narrowRange[T](lo, width); ok {
+		done = simd.MarkInRange(marks[:], vals[:len(vals)&^63], from, span)
+	}
+	if done == 0 {
+		// A condition on a sorted column usually holds for a whole batch or not at all.
+		if done = leadingInRange(vals, lo, width); done > 0 || width == math.MaxUint64 {
+			vec.SetRowIndexes(out[:done])
+			return done, done
+		}
+		return leadingInRange(vals, lo+width+1, ^width-1), 0
+	}
+	for found < done && marks[found/32]&marks[found/32+1] == math.MaxUint32 {
+		found += 64
+	}
+	vec.SetRowIndexes(out[:found])
+	for row := found; row < done; row += 64 {
+		for word := uint64(marks[row/32]) | uint64(marks[row/32+1])<<32; word != 0; word &= word - 1 {
+			out[found] = int32(row + bits.TrailingZeros64(word))
+			found++
+		}
+	}
+	return done, found
+}
+
+// narrowRange converts the range from lo to lo+width, modulo 2^64, to a range modulo the size of T
+// that has the same values of T. The ok result is false if neither end is a value of T.
+func narrowRange[T int8 | int16 | int32 | int64](lo, width uint64) (from, span T, ok bool) {
+	first, last := int64(lo), int64(lo+width)
+	least := T(1) << (8*unsafe.Sizeof(from) - 1)
+	hasFirst, hasLast := int64(T(first)) == first, int64(T(last)) == last
+	from, to := least, ^least
+	if hasFirst {
+		from = T(first)
+	}
+	if hasLast {
+		to = T(last)
+	}
+	return from, to - from, hasFirst || hasLast
 }
 
 // leadingInRange returns a number of leading values that are all between lo and lo+width, modulo

@@ -3,6 +3,7 @@ package functions
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -138,6 +139,14 @@ func (m *likeMatcher) match(env *Env, s []byte) bool {
 	return m.general(env, s)
 }
 
+// longestLiteral returns the longest substring that every match contains.
+func (m *likeMatcher) longestLiteral() []byte {
+	if m.kind != likeParts {
+		return m.lit
+	}
+	return slices.MaxFunc(m.parts, func(a, b []byte) int { return len(a) - len(b) })
+}
+
 // inParts matches the literals in order, with the first and last anchored to the ends of s.
 func (m *likeMatcher) inParts(s []byte) bool {
 	first, last := m.parts[0], m.parts[len(m.parts)-1]
@@ -263,6 +272,14 @@ func likeConstant(c *kernelCall, fold bool) (arrow.Array, error) {
 	b := vec.NewBools(c.mem, c.n)
 	c.nullsOf(&b.Nulls)
 	bits := b.Bits()
+	if m.kind == likeContains || m.kind == likeParts {
+		for i := range r.RowsContaining(m.longestLiteral(), c.n) {
+			if m.kind == likeContains || m.inParts(r.At(i)) {
+				bits[i>>3] |= 1 << (i & 7)
+			}
+		}
+		return b.Finish(), nil
+	}
 	for i := range c.n {
 		if r.Valid(i) && m.match(c.env, r.At(i)) {
 			bits[i>>3] |= 1 << (i & 7)

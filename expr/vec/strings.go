@@ -188,3 +188,27 @@ func (e *EqualTo) At(i int) bool {
 	}
 	return string(r.bufs[v.buf][v.off:v.off+v.size]) == string(e.want)
 }
+
+// PickShort writes to out the positions whose comparison with the constant has the wanted result,
+// and returns their number. Position i stands for row sel[i], or for row i if sel is nil. NULL rows
+// may be included. The ok result is false unless the column has views and the constant is short.
+func (e *EqualTo) PickShort(sel []int32, want bool, out []int32) (found int, ok bool) {
+	if e.r.views == nil || e.r.codes != nil || len(e.want) > inlineMax {
+		return 0, false
+	}
+	words := unsafe.Slice((*[2]uint64)(unsafe.Pointer(&e.r.views[0])), len(e.r.views))
+	head, tail, flip := e.head, e.tail, uint64(0)
+	if want {
+		flip = 1
+	}
+	for i := range out {
+		row := i
+		if sel != nil {
+			row = int(sel[i])
+		}
+		difference := (words[row][0] ^ head) | (words[row][1] ^ tail)
+		out[found] = int32(i)
+		found += int((difference|-difference)>>63 ^ flip)
+	}
+	return found, true
+}
