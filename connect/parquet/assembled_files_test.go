@@ -12,6 +12,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 	"github.com/rainsql/rainsql/connect/internal/damage"
+	"github.com/rainsql/rainsql/connect/parquet/internal/encoding"
 	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
 	"github.com/rainsql/rainsql/connect/parquet/internal/thrift"
 )
@@ -138,7 +139,7 @@ func TestLevelsOfPages(t *testing.T) {
 		{"too few repetition levels", list,
 			[]assembledChunk{plain(2, levelRuns(0)+levelRuns(1, 1)+plainInt32s(1, 2))}, early},
 		{"a repetition level too high", list,
-			[]assembledChunk{plain(3, levelRuns(0, 2, 0)+levelRuns(1, 1, 1)+plainInt32s(1, 2, 3))}, errLevel.Error()},
+			[]assembledChunk{plain(3, levelRuns(0, 2, 0)+levelRuns(1, 1, 1)+plainInt32s(1, 2, 3))}, encoding.ErrLevel.Error()},
 		{"repetition levels beyond the page", list,
 			[]assembledChunk{plain(2, plainInt32s(99)+levelRuns(1, 1))}, tooLong},
 		{"fields of one length", pair, []assembledChunk{two, two}, `[[[{"a":1,"b":1}]] [[{"a":2,"b":2}]]]`},
@@ -172,22 +173,29 @@ func TestDamageInSkippedRows(t *testing.T) {
 	elems := []meta.Element{
 		value("key", meta.Required, meta.Int32, meta.None), value("a", meta.Optional, meta.Int32, meta.None),
 	}
-	for _, c := range []struct{ first, want string }{
-		{whole, ""},
-		{pageV1(half, meta.Plain, present+values[:40]), "the page ends before its last value"},
-		{pageV1(half, meta.Plain, levelRuns(bytes.Repeat([]byte{1}, 10)...)+values),
-			"the page ends before its last value"},
-		{whole[:len(whole)-1] + "x", "its checksum does not match"},
-		{whole + pageV1(half+1, meta.Plain, present+values), "a page declares 33 values, but only 32 remain"},
+	short := pageV1(half, meta.Plain, present+values[:40])
+	fewLevels := pageV1(half, meta.Plain, levelRuns(bytes.Repeat([]byte{1}, 10)...)+values)
+	changed := whole[:len(whole)-1] + "x"
+	for _, c := range []struct {
+		first string
+		key   int
+		want  string
+	}{
+		{whole, 20, ""},
+		{short, 20, "the page ends before its last value"},
+		{fewLevels, 20, "the page ends before its last value"},
+		{changed, 1, "its checksum does not match"},
+		{changed, 20, "its checksum does not match"},
+		{whole + pageV1(half+1, meta.Plain, present+values), 63, "a page declares 33 values, but only 32 remain"},
+		{changed, 63, ""}, // the damaged page is not decompressed
 	} {
 		src := open(t, assembleFile(2, elems, nil, assembledGroup{rows, []assembledChunk{
 			{values: rows, pages: pageV1(rows, meta.Plain, plainInt32s(keys...))},
 			{values: rows, pages: c.first + whole},
 		}}), connect.Options{})
 		mem := checkedFor(t, src)
-		// The reader skips small batches entirely. In a large batch, it reads individual rows if
-		// the only condition is a connect.Bound.
-		for _, scan := range []struct{ batch, key int }{{8, 1}, {8, 63}, {rows, 1}, {rows, 20}} {
+		// The reader skips small batches entirely, and picks individual rows from a large batch.
+		for _, scan := range []struct{ batch, key int }{{8, c.key}, {rows, c.key}} {
 			bound := &connect.Bound{Sole: true}
 			bound.Tighten(int64(scan.key))
 			where := []connect.Condition{{Op: connect.Equal, Value: bound}}

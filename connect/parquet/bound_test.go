@@ -63,7 +63,7 @@ func readWithinBound(t *testing.T, data []byte, most int64, batch int) (rows [][
 }
 
 // TestRowsWithinBound reads columns of each type with a bound that only a few rows satisfy. The
-// matching rows must have the correct values, while the other rows may hold any values.
+// matching rows must have the correct values.
 func TestRowsWithinBound(t *testing.T) {
 	const rows = 600
 	r := rand.New(rand.NewPCG(14, 15))

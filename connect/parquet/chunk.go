@@ -36,8 +36,13 @@ type chunk struct {
 	reps     encoding.Hybrid
 	scratch  []byte // buffer for pages that arrays do not retain
 	mask     []uint8
-	none     []uint8 // an all-NULL mask
 	nested   levels
+
+	// Skipping is deferred until the next read, so that a page, or even the whole chunk, is not
+	// decompressed unless one of its rows is needed.
+	deferred   int // rows to skip
+	picks      encoding.Picks
+	pickedMask []uint8
 
 	expansion *scan.Expansion
 	pageBytes int64 // bytes charged to expansion for the current data page

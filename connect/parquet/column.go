@@ -10,6 +10,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect/parquet/internal/encoding"
 	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
+	"github.com/rainsql/rainsql/expr/vec"
 )
 
 // A columnReader accumulates the values of a leaf, one batch at a time. It is used by one goroutine
@@ -28,6 +29,9 @@ type columnReader interface {
 	// rows. The mask holds a 1 for each non-NULL row, or is nil if there are no NULLs. The row
 	// number in a *valueError is relative to the first appended row.
 	read(rows int, mask []uint8, valid int) error
+	// readPicked is like read, but takes the non-NULL values from a selection of the next values.
+	// The selection is not empty.
+	readPicked(rows int, mask []uint8, picks *encoding.Picks) error
 	// skip discards the given number of non-NULL values.
 	skip(valid int) error
 	// finish returns the accumulated values as an array that the caller owns, and starts a new
@@ -77,12 +81,23 @@ func (v *validity) add(rows int, mask []uint8, valid int) {
 	if valid == rows || valid == 0 {
 		bitutil.SetBitsTo(set, int64(v.rows), int64(rows), valid > 0)
 	} else {
-		for i, m := range mask[:rows] {
-			bitutil.SetBitTo(set, v.rows+i, m != 0)
-		}
+		setBits(set, v.rows, mask[:rows])
 	}
 	v.rows += rows
 	v.nulls += rows - valid
+}
+
+// setBits copies a mask of zeros and ones to a bitmap, starting at the given bit.
+func setBits(bitmap []byte, at int, mask []uint8) {
+	for len(mask) > 0 {
+		if at&7 == 0 && len(mask) >= 8 {
+			bitmap[at>>3] = encoding.PackMask(mask)
+			at, mask = at+8, mask[8:]
+		} else {
+			bitutil.SetBitTo(bitmap, at, mask[0] != 0)
+			at, mask = at+1, mask[1:]
+		}
+	}
 }
 
 // grow makes b at least n bytes long, increasing its capacity geometrically.
@@ -114,10 +129,8 @@ func (v *validity) release() {
 func spreadValues[T any](vals []T, mask []uint8, valid int) {
 	j := valid - 1
 	for i := len(mask) - 1; i > j && j >= 0; i-- {
-		if mask[i] != 0 {
-			vals[i] = vals[j]
-			j--
-		}
+		vals[i] = vals[j] // copying for NULLs too avoids an unpredictable branch
+		j -= int(mask[i])
 	}
 }
 
@@ -150,13 +163,27 @@ func (c *boolColumn) reserve(int)                        {}
 func (c *boolColumn) skip(valid int) error               { return c.src.Skip(valid) }
 
 func (c *boolColumn) read(rows int, mask []uint8, valid int) error {
-	if cap(c.scratch) < rows {
-		c.scratch = make([]uint8, rows)
-	}
-	vals := c.scratch[:rows]
-	if err := c.src.Read(vals[:valid]); err != nil {
+	c.scratch = vec.Scratch(c.scratch, rows)
+	if err := c.src.Read(c.scratch[:valid]); err != nil {
 		return err
 	}
+	c.addValues(c.scratch, mask, valid)
+	return nil
+}
+
+func (c *boolColumn) readPicked(rows int, mask []uint8, picks *encoding.Picks) error {
+	c.scratch = vec.Scratch(c.scratch, max(rows, picks.Of))
+	if err := c.src.Read(c.scratch[:picks.Of]); err != nil {
+		return err
+	}
+	encoding.Pick(picks, c.scratch, c.scratch)
+	c.addValues(c.scratch[:rows], mask, len(picks.At))
+	return nil
+}
+
+// addValues appends a row for each element of vals, at whose front the non-NULL values are packed.
+func (c *boolColumn) addValues(vals, mask []uint8, valid int) {
+	rows := len(vals)
 	if valid < rows {
 		spreadValues(vals, mask[:rows], valid)
 	}
@@ -170,7 +197,6 @@ func (c *boolColumn) read(rows int, mask []uint8, valid int) error {
 		bitutil.SetBitTo(set, at+i, v != 0)
 	}
 	c.add(rows, mask, valid)
-	return nil
 }
 
 func (c *boolColumn) finish() arrow.Array {

@@ -25,6 +25,7 @@ type fixedColumn[T encoding.Fixed, R vec.FixedWidth] struct {
 	buf      *memory.Buffer
 	stored   []T            // scratch space for values before conversion
 	dict     *memory.Buffer // the chunk's dictionary
+	values   []R            // the dictionary after conversion; empty if values are converted one by one
 	rowsHint int
 }
 
@@ -67,10 +68,58 @@ func (c *fixedColumn[T, R]) dictionary(p *page) error {
 	}
 	c.dict = p.buf
 	c.dict.Retain()
-	return c.src.Dictionary(p.data, p.values)
+	if err := c.src.Dictionary(p.data, p.values); err != nil {
+		return err
+	}
+	c.convertDictionary()
+	return nil
+}
+
+// maxConvertedDictionary is the size in bytes up to which a dictionary is converted in advance. A
+// larger one is better left in its stored form, which may take less room in the CPU cache.
+const maxConvertedDictionary = 64 << 10
+
+// convertDictionary converts each dictionary value once instead of once per row. It gives up if a
+// value is out of range, because that is an error only if a row has the value.
+func (c *fixedColumn[T, R]) convertDictionary() {
+	var r R
+	stored := c.src.DictionaryValues()
+	c.values = nil
+	if c.isUnconverted() || len(stored)*int(unsafe.Sizeof(r)) > maxConvertedDictionary {
+		return
+	}
+	if values := make([]R, len(stored)); c.convertAll(values, stored) == len(stored) {
+		c.values = values
+	}
+}
+
+func (c *fixedColumn[T, R]) isUnconverted() bool { return c.convert == nil && c.widen == nil }
+
+// convertAll converts values until one is out of range, and returns how many it has converted.
+func (c *fixedColumn[T, R]) convertAll(to []R, stored []T) int {
+	if c.widen != nil {
+		c.widen(to, stored)
+		return len(stored)
+	}
+	for i, v := range stored {
+		var ok bool
+		if to[i], ok = c.convert(v); !ok {
+			return i
+		}
+	}
+	return len(stored)
 }
 
 func (c *fixedColumn[T, R]) read(rows int, mask []uint8, valid int) error {
+	return c.appendRows(rows, mask, valid, nil)
+}
+
+func (c *fixedColumn[T, R]) readPicked(rows int, mask []uint8, picks *encoding.Picks) error {
+	return c.appendRows(rows, mask, len(picks.At), picks)
+}
+
+// appendRows implements read if picks is nil, and readPicked otherwise.
+func (c *fixedColumn[T, R]) appendRows(rows int, mask []uint8, valid int, picks *encoding.Picks) error {
 	var r R
 	if c.buf == nil {
 		c.buf = memory.NewResizableBuffer(c.mem)
@@ -78,46 +127,57 @@ func (c *fixedColumn[T, R]) read(rows int, mask []uint8, valid int) error {
 	}
 	grow(c.buf, (c.rows+rows)*int(unsafe.Sizeof(r)))
 	vals := recast.Slice[R](c.buf.Bytes())[c.rows : c.rows+rows]
-	if valid < rows {
-		clear(vals)
-	}
-	if c.convert == nil && c.widen == nil {
-		if valid > 0 {
-			if err := c.src.Read(unsafe.Slice((*T)(unsafe.Pointer(&vals[0])), valid)); err != nil {
-				return err
-			}
-		}
-	} else if err := c.readOthers(vals[:valid], mask); err != nil {
+	if err := c.readValues(vals[:valid], mask, picks); err != nil {
 		return err
 	}
 	if valid < rows {
+		clear(vals[valid:])
 		spreadValues(vals, mask[:rows], valid)
 	}
 	c.add(rows, mask, valid)
 	return nil
 }
 
-// readOthers reads and converts values whose stored type differs from R.
-func (c *fixedColumn[T, R]) readOthers(vals []R, mask []uint8) error {
-	if c.stored == nil {
-		c.stored = make([]T, encoding.Few)
+// readValues reads non-NULL values. The mask only serves to locate errors.
+func (c *fixedColumn[T, R]) readValues(vals []R, mask []uint8, picks *encoding.Picks) error {
+	switch codes := c.src.DictionaryCodes(); {
+	case c.isUnconverted():
+		return c.readStored(unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(vals))), len(vals)), picks)
+	case codes == nil || len(c.values) == 0:
+		return c.readOthers(vals, mask, picks)
+	case picks != nil:
+		return encoding.GatherPicked(codes, c.values, vals, picks)
+	default:
+		return encoding.Gather(codes, c.values, vals)
 	}
-	for from := 0; from < len(vals); from += encoding.Few {
-		to := vals[from:min(from+encoding.Few, len(vals))]
-		stored := c.stored[:len(to)]
-		if err := c.src.Read(stored); err != nil {
+}
+
+func (c *fixedColumn[T, R]) readStored(dst []T, picks *encoding.Picks) error {
+	switch {
+	case picks != nil:
+		return c.src.ReadPicked(dst, picks)
+	case len(dst) == 0:
+		return nil
+	}
+	return c.src.Read(dst)
+}
+
+// readOthers reads and converts values whose stored type differs from R.
+func (c *fixedColumn[T, R]) readOthers(vals []R, mask []uint8, picks *encoding.Picks) error {
+	step := encoding.Few
+	if picks != nil {
+		step = len(vals)
+	}
+	for from := 0; from < len(vals); from += step {
+		to := vals[from:min(from+step, len(vals))]
+		c.stored = vec.Scratch(c.stored, len(to))
+		if err := c.readStored(c.stored, picks); err != nil {
 			return err
 		}
-		if c.widen != nil {
-			c.widen(to, stored)
-			continue
-		}
-		for i, v := range stored {
-			var ok bool
-			if to[i], ok = c.convert(v); !ok {
-				return &valueError{
-					row: rowOfValue(mask, from+i), msg: fmt.Sprintf("value %v is out of range for type %s", v, c.typ),
-				}
+		if i := c.convertAll(to, c.stored); i < len(to) {
+			return &valueError{
+				row: rowOfValue(mask, from+i),
+				msg: fmt.Sprintf("value %v is out of range for type %s", c.stored[i], c.typ),
 			}
 		}
 	}

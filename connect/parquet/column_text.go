@@ -37,7 +37,7 @@ type textColumn struct {
 
 	// The following fields hold the state of the current page.
 	isCoded bool
-	ascii   bool
+	enc     meta.Encoding
 	data    []byte
 	pageBuf *memory.Buffer
 
@@ -92,17 +92,14 @@ func (c *textColumn) dictionary(p *page) error {
 	heads := memory.NewResizableBuffer(c.mem)
 	heads.Resize(n * recast.ViewSize)
 	views := recast.Slice[recast.View](heads.Bytes())
-	ascii := !c.text || recast.IsASCII(p.data)
-	base := valueOffset(p)
-	for i, s := range spans {
-		v := p.data[s.Off : s.Off+s.Len]
-		if !ascii && !utf8.Valid(v) {
-			if c.bad == nil {
-				c.bad = map[int32]bool{}
+	setViews(views, p.data, spans, 0, valueOffset(p))
+	if c.text && !arePlainValuesUTF8(p.data, spans, c.width) {
+		c.bad = map[int32]bool{}
+		for i, s := range spans {
+			if !utf8.Valid(p.data[s.Off : s.Off+s.Len]) {
+				c.bad[int32(i)] = true
 			}
-			c.bad[int32(i)] = true
 		}
-		views[i] = recast.ViewOf(v, 0, base+s.Off)
 	}
 	p.buf.Retain()
 	c.dictBuf = p.buf
@@ -126,7 +123,7 @@ func (c *textColumn) page(p *page) error {
 	if c.isCoded {
 		return encoding.Codes(&c.codes, p.data, c.dict != nil)
 	}
-	c.data, c.ascii = p.data, !c.text || p.enc != meta.DeltaByteArray && recast.IsASCII(p.data)
+	c.data, c.enc = p.data, p.enc
 	if p.buf != nil {
 		p.buf.Retain()
 		c.pageBuf = p.buf
@@ -167,6 +164,15 @@ func growValues[T any](c *textColumn, rows int, clean bool) []T {
 }
 
 func (c *textColumn) read(rows int, mask []uint8, valid int) error {
+	return c.appendRows(rows, mask, valid, nil)
+}
+
+func (c *textColumn) readPicked(rows int, mask []uint8, picks *encoding.Picks) error {
+	return c.appendRows(rows, mask, len(picks.At), picks)
+}
+
+// appendRows implements read if picks is nil, and readPicked otherwise.
+func (c *textColumn) appendRows(rows int, mask []uint8, valid int, picks *encoding.Picks) error {
 	if rows == 0 {
 		return nil // do not choose a layout until there are rows
 	}
@@ -179,17 +185,17 @@ func (c *textColumn) read(rows int, mask []uint8, valid int) error {
 	switch {
 	case c.coded:
 		codes := growValues[int32](c, rows, valid < rows)
-		if err = c.readCodes(codes[:valid], mask); err == nil && valid < rows {
+		if err = c.readCodes(codes[:valid], mask, picks); err == nil && valid < rows {
 			spreadValues(codes, mask[:rows], valid)
 		}
 	case c.isCoded:
 		views := growValues[recast.View](c, rows, valid < rows)
-		if err = c.gather(views[:valid], mask); err == nil && valid < rows {
+		if err = c.gather(views[:valid], mask, picks); err == nil && valid < rows {
 			spreadValues(views, mask[:rows], valid)
 		}
 	default:
 		views := growValues[recast.View](c, rows, valid < rows)
-		if err = c.readViews(views[:valid], mask); err == nil && valid < rows {
+		if err = c.readViews(views[:valid], mask, picks); err == nil && valid < rows {
 			spreadValues(views, mask[:rows], valid)
 		}
 	}
@@ -205,8 +211,8 @@ func (c *textColumn) read(rows int, mask []uint8, valid int) error {
 // maxSharedDictionary times as many values as a batch has rows, and if the chunk has at least
 // minUsesPerValue rows for each value. Functions cache their results for such a dictionary.
 const (
-	maxSharedDictionary = 2
-	minUsesPerValue     = 8
+	maxSharedDictionary = 4
+	minUsesPerValue     = 4
 )
 
 // isWorthCoding reports whether batches of the given size should be dictionary-encoded.

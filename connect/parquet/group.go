@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/arrowipc/recast"
@@ -23,8 +24,8 @@ type groupReader struct {
 	left   int64 // rows left to read
 	rows   int   // maximum rows per batch
 	cols   []storedColumn
-	filter []int // indexes in cols of the columns with conditions, which are read first
-	sole   bool  // rows that fail the conditions may hold arbitrary values in the other columns
+	filter []int  // indexes in cols of the columns with conditions, which are read first
+	keep   []bool // scratch space for readFilter
 }
 
 // storedColumn is a column of the row group.
@@ -85,11 +86,11 @@ func (r *reader) newGroup(g *group) (*groupReader, error) {
 			gr.filter = append(gr.filter, at)
 		}
 	}
-	gr.sole = !slices.ContainsFunc(r.scan.Where, func(c connect.Condition) bool {
-		b, moves := c.Value.(*connect.Bound)
-		return !moves || !b.Sole
+	// Strings are the most expensive values to read, so they benefit most from earlier conditions.
+	slices.SortStableFunc(gr.filter, func(a, b int) int {
+		return boolToInt(isText(gr.cols[a].typ)) - boolToInt(isText(gr.cols[b].typ))
 	})
-	if len(gr.filter) == len(gr.cols) {
+	if len(gr.cols) == 1 {
 		gr.filter = nil // filtering is pointless, since there are no other columns to skip
 	}
 	return gr, gr.prefetch(chunks)
@@ -121,7 +122,8 @@ func (gr *groupReader) prefetch(chunks map[*leaf]*chunk) error {
 	return prefetch(ws, starts)
 }
 
-// batch reads the next batch. It returns nil if no row in the batch satisfies the conditions.
+// batch reads the next batch, from which it may omit rows that fail the conditions. It returns nil
+// if no row remains.
 func (gr *groupReader) batch() (*connect.Batch, error) {
 	if len(gr.cols) == 0 {
 		return gr.count(), nil
@@ -138,7 +140,7 @@ func (gr *groupReader) batch() (*connect.Batch, error) {
 		switch {
 		case arrs[i] != nil:
 		case rows != nil && len(rows) == 0:
-			err = gr.locateError(c, c.skip(n), first)
+			err = gr.locateError(c, c.skip(n), first, nil)
 		default:
 			arrs[i], err = gr.read(c, n, rows, first)
 		}
@@ -152,7 +154,7 @@ func (gr *groupReader) batch() (*connect.Batch, error) {
 		vec.ReleaseAll(arrs)
 		return nil, nil
 	}
-	return gr.r.finish(arrs, first, n), nil
+	return gr.r.finish(arrs, first, n, rows), nil
 }
 
 // count returns the next batch of a scan that has no stored columns, without reading anything.
@@ -167,85 +169,46 @@ func (gr *groupReader) count() *connect.Batch {
 	}
 	first := gr.g.first + gr.g.Rows - gr.left
 	gr.left -= int64(n)
-	return gr.r.finish(nil, first, n)
+	return gr.r.finish(nil, first, n, nil)
 }
 
-// maxSelectedRows is the selectivity threshold for reading rows individually. Rows are read
-// individually only if the fraction of matching rows in a batch is at most 1/maxSelectedRows.
-const maxSelectedRows = 32
-
-// readFilter reads the columns that have conditions. It returns the rows for which the other
-// columns are needed, or nil for all rows. It suspends filtering if filtering rarely saves work.
-func (gr *groupReader) readFilter(arrs []arrow.Array, n int, first int64) (rows []int32, err error) {
-	sifted := &gr.r.src.sifted
-	if len(gr.filter) == 0 || !sifted.isWorthwhile() {
-		return nil, nil
+// read consumes the next n rows of a column. It returns those that are listed, or all of them if
+// the list is nil.
+func (gr *groupReader) read(c storedColumn, n int, rows []int32, first int64) (arrow.Array, error) {
+	mem := gr.r.scan.Alloc
+	var a arrow.Array
+	var err error
+	if c.leafOnly() {
+		a, err = c.readFlat(mem, n, rows)
+	} else if a, err = c.readNested(mem, n); err != nil {
+		return nil, gr.locateError(c, err, first, nil)
+	} else if rows != nil {
+		a, err = takeAndRelease(mem, a, rows)
 	}
-	where := make([]connect.Condition, 0, len(gr.r.scan.Where))
-	for _, c := range gr.r.scan.Where {
-		if c, ok := c.WithBoundValue(); ok {
-			where = append(where, c)
-		}
-	}
-	if len(where) == 0 {
-		return nil, nil
-	}
-	keep := make([]bool, n)
-	for i := range keep {
-		keep[i] = true
-	}
-	for _, at := range gr.filter {
-		if arrs[at], err = gr.read(gr.cols[at], n, nil, first); err != nil {
-			return nil, err
-		}
-		for _, c := range where {
-			if c.Index == gr.cols[at].index {
-				applyCondition(arrs[at], c, keep)
-			}
-		}
-	}
-	most := 0
-	if gr.sole {
-		most = n / maxSelectedRows
-	}
-	rows = make([]int32, 0, most)
-	for i, k := range keep {
-		if k && len(rows) == most {
-			sifted.record(false)
-			return nil, nil
-		}
-		if k {
-			rows = append(rows, int32(i))
-		}
-	}
-	sifted.record(true)
-	return rows, nil
-}
-
-// read returns the next n rows of a column. If neededRows is not nil, all other rows may be NULL.
-func (gr *groupReader) read(c storedColumn, n int, neededRows []int32, first int64) (arrow.Array, error) {
-	a, err := c.read(gr, n, neededRows)
 	if err == nil && gr.r.src.recast[c.index] {
 		natural := a
-		a, err = recast.Cast(gr.r.scan.Alloc, natural, c.typ, gr.r.src.schema[c.index].Type)
+		a, err = recast.Cast(mem, natural, c.typ, gr.r.src.schema[c.index].Type)
 		natural.Release()
 		err = asValueError(err)
 	}
-	return a, gr.locateError(c, err, first)
+	return a, gr.locateError(c, err, first, rows)
 }
 
-func (c storedColumn) read(gr *groupReader, n int, neededRows []int32) (arrow.Array, error) {
-	mem := gr.r.scan.Alloc
-	if !c.leafOnly() {
-		return c.readNested(mem, n)
-	}
+func takeAndRelease(mem memory.Allocator, a arrow.Array, rows []int32) (arrow.Array, error) {
+	defer a.Release()
+	return vec.Take(mem, a, rows)
+}
+
+func (c storedColumn) readFlat(mem memory.Allocator, n int, rows []int32) (_ arrow.Array, err error) {
 	ch := c.chunks[0]
-	ch.col.reserve(n)
-	read := func() error { return ch.readRows(n) }
-	if neededRows != nil {
-		read = func() error { return ch.readSelected(n, neededRows) }
+	if rows == nil {
+		ch.col.reserve(n)
+		err = ch.readRows(n)
+	} else {
+		ch.col.reserve(len(rows))
+		err = ch.readSelected(n, rows)
 	}
-	if err := read(); err != nil {
+	if err != nil {
 		return nil, err
 	}
 	a := ch.col.finish()
@@ -258,25 +221,27 @@ func (c storedColumn) read(gr *groupReader, n int, neededRows []int32) (arrow.Ar
 func (c storedColumn) leafOnly() bool { return c.leaf != nil && !c.leaf.nested }
 
 func (c storedColumn) skip(n int) error {
+	if c.leafOnly() {
+		c.chunks[0].deferred += n
+		return nil
+	}
 	for _, ch := range c.chunks {
-		skip := ch.skipFlat
-		if !c.leafOnly() {
-			skip = func(n int) error { return ch.readNestedRows(n, true) }
-		}
-		if err := skip(n); err != nil {
+		if err := ch.readNestedRows(n, true); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (gr *groupReader) locateError(c storedColumn, err error, first int64) error {
+// locateError adds the column and the row to an error. If rows is not nil, the row number in a
+// *valueError is an index into it.
+func (gr *groupReader) locateError(c storedColumn, err error, first int64, rows []int32) error {
 	if err == nil {
 		return nil
 	}
 	e := &connect.Error{Column: gr.r.src.schema[c.index].Name, Msg: err.Error(), Err: err}
 	if m, ok := errors.AsType[*valueError](err); ok {
-		e.Line = first + int64(m.row) + 1
+		e.Line = first + rowAt(rows, m.row) + 1
 		e.Hint = "the data does not match the file's schema: write the file again"
 		if c.typ.Kind == types.String && c.leafOnly() {
 			e.Hint = fmt.Sprintf("use columns = (%q BYTES) to read the raw bytes", e.Column)

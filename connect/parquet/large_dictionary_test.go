@@ -16,7 +16,7 @@ func TestDictionaryLargerThanBatch(t *testing.T) {
 	for _, c := range []struct {
 		values, rows int
 		coded        bool
-	}{{150, 3000, true}, {150, 1000, false}, {250, 3000, false}} {
+	}{{150, 3000, true}, {150, 500, false}, {450, 3000, false}} {
 		value := func(row int) string { return fmt.Sprint("a long dictionary value ", row%c.values) }
 		b := vec.NewViewBuilder(checked(t), types.STRING.Arrow(), c.rows)
 		for row := range c.rows {

@@ -135,12 +135,17 @@ func (r *reader) closeGroup() {
 }
 
 // finish assembles a batch of the requested columns and takes ownership of the stored arrays. The
-// batch starts at the given 0-based row number in the file.
-func (r *reader) finish(stored []arrow.Array, first int64, rows int) *connect.Batch {
+// batch has the listed rows, or all if the list is nil, of the n rows that start at the given
+// 0-based row number in the file.
+func (r *reader) finish(stored []arrow.Array, first int64, n int, kept []int32) *connect.Batch {
 	defer vec.ReleaseAll(stored)
+	rows := n
+	if kept != nil {
+		rows = len(kept)
+	}
 	b := &connect.Batch{
 		Columns: make([]arrow.Array, len(r.slots)), Rows: rows,
-		Origin: origin{display: r.src.display, first: first, rows: rows},
+		Origin: origin{display: r.src.display, first: first, rows: rows, kept: kept},
 	}
 	for i, slot := range r.slots {
 		if slot >= 0 {
@@ -151,16 +156,26 @@ func (r *reader) finish(stored []arrow.Array, first int64, rows int) *connect.Ba
 		switch r.scan.Columns[i].Pseudo {
 		case connect.PseudoLine:
 			b.Columns[i] = pseudo.IntColumn(r.scan.Alloc, i, rows, func(row int) int64 {
-				return first + int64(row) + 1
+				return first + rowAt(kept, row) + 1
 			})
 		case connect.PseudoOffset:
-			b.Columns[i] = pseudo.IntColumn(r.scan.Alloc, i, rows, func(row int) int64 { return first + int64(row) })
+			b.Columns[i] = pseudo.IntColumn(r.scan.Alloc, i, rows, func(row int) int64 {
+				return first + rowAt(kept, row)
+			})
 		default:
 			b.Columns[i] = r.fileNames(i, rows)
 		}
 	}
-	r.stats.Rows += int64(rows)
+	r.stats.Rows += int64(n)
 	return b
+}
+
+// rowAt returns element i of a list of rows, where nil stands for all rows.
+func rowAt(rows []int32, i int) int64 {
+	if uint(i) < uint(len(rows)) {
+		return int64(rows[i])
+	}
+	return int64(i)
 }
 
 // fileNames returns a column that has the file's name in every row. Batches of the same size share
@@ -200,6 +215,7 @@ type origin struct {
 	display string
 	first   int64
 	rows    int
+	kept    []int32 // the rows of the batch, counted from the first; nil if none was omitted
 }
 
 // Locate returns the file name and the 1-based row number of a row of the batch.
@@ -207,5 +223,5 @@ func (o origin) Locate(row int) (file string, line int64) {
 	if row < 0 || row >= o.rows {
 		return o.display, 0
 	}
-	return o.display, min(o.first, math.MaxInt64-int64(o.rows)) + int64(row) + 1
+	return o.display, min(o.first, math.MaxInt64-rowAt(o.kept, o.rows-1)-1) + rowAt(o.kept, row) + 1
 }

@@ -1,17 +1,22 @@
 package parquet
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"math/bits"
 	"slices"
 
 	"github.com/rainsql/rainsql/connect/parquet/internal/encoding"
+	"github.com/rainsql/rainsql/expr/vec"
 )
 
 // readRows reads n rows of a top-level leaf, that is, a leaf that is not inside a LIST or STRUCT.
 func (c *chunk) readRows(n int) error {
-	done := 0
-	for done < n {
+	if err := c.skipDeferred(); err != nil {
+		return err
+	}
+	for done := 0; done < n; {
 		if err := c.begin(); err != nil {
 			return err
 		}
@@ -32,31 +37,74 @@ func (c *chunk) readRows(n int) error {
 	return nil
 }
 
-// readSelected reads the next n rows. It decodes only the selected rows and returns NULL for the
-// others.
+// readSelected consumes the next n rows and reads those that are listed, in ascending order. The
+// row number in a *valueError is an index into that list.
 func (c *chunk) readSelected(n int, rows []int32) error {
-	next := 0
-	for _, row := range rows {
-		if err := c.readNulls(int(row) - next); err != nil {
+	at := 0 // the next row of the chunk, counted from the first of the n rows
+	for done := 0; done < len(rows); {
+		c.deferred += int(rows[done]) - at
+		at = int(rows[done])
+		if err := c.skipDeferred(); err != nil {
 			return err
 		}
-		if err := c.readRows(1); err != nil {
-			return shiftRow(err, int(row))
+		if err := c.begin(); err != nil {
+			return err
 		}
-		next = int(row) + 1
+		if err := c.load(); err != nil {
+			return err
+		}
+		inPage, _ := slices.BinarySearch(rows, int32(min(n, at+c.pageLeft)))
+		k := int(rows[inPage-1]) + 1 - at
+		if err := c.readFromPage(k, rows[done:inPage], int32(at)); err != nil {
+			return shiftRow(err, done)
+		}
+		c.pageLeft -= k
+		at, done = at+k, inPage
 	}
-	return c.readNulls(n - next)
+	c.deferred += n - at
+	return nil
 }
 
-// readNulls skips the next n rows and appends NULLs in their place.
-func (c *chunk) readNulls(n int) error {
-	if err := c.skipFlat(n); err != nil {
+// readFromPage consumes k rows of the current page, the first of which has the given number, and
+// reads those that are listed.
+func (c *chunk) readFromPage(k int, rows []int32, first int32) error {
+	mask, valid, err := c.rowsWithValue(k)
+	if err != nil {
 		return err
 	}
-	if len(c.none) < n {
-		c.none = make([]uint8, n)
+	picks := vec.Scratch(c.picks.At, len(rows))
+	if valid == k {
+		for i, row := range rows {
+			picks[i] = row - first
+		}
+		c.picks.At, c.picks.Of = picks, k
+		return c.col.readPicked(len(rows), nil, &c.picks)
 	}
-	return c.col.read(n, c.none[:n], 0)
+	c.pickedMask = vec.Scratch(c.pickedMask, len(rows))
+	found, counted, before := 0, 0, 0 // before is the number of values in mask[:counted]
+	for i, row := range rows {
+		at := int(row - first)
+		for ; counted+8 <= at; counted += 8 {
+			before += bits.OnesCount64(binary.LittleEndian.Uint64(mask[counted:]))
+		}
+		rest := binary.LittleEndian.Uint64(mask[counted:counted+8]) & (1<<(8*(at-counted)) - 1)
+		picks[found], c.pickedMask[i] = int32(before+bits.OnesCount64(rest)), mask[at]
+		found += int(mask[at])
+	}
+	if c.picks.At, c.picks.Of = picks[:found], valid; found > 0 {
+		return c.col.readPicked(len(rows), c.pickedMask, &c.picks)
+	}
+	if err := c.col.skip(valid); err != nil {
+		return err
+	}
+	return c.col.read(len(rows), c.pickedMask, 0)
+}
+
+// skipDeferred skips the rows whose skipping was deferred.
+func (c *chunk) skipDeferred() error {
+	n := c.deferred
+	c.deferred = 0
+	return c.skipFlat(n)
 }
 
 // shiftRow adds an offset to the row number in a *valueError.
@@ -80,25 +128,10 @@ func (c *chunk) rowsWithValue(k int) (mask []uint8, valid int, err error) {
 	if run >= k && v == uint32(most) {
 		return nil, k, c.defs.Skip(k)
 	}
-	if cap(c.mask) < k {
-		c.mask = make([]uint8, max(k, 1024))
-	}
-	mask = c.mask[:k]
-	if err := encoding.Decode(&c.defs, mask); err != nil {
-		return nil, 0, err
-	}
-	over := uint8(0)
-	for _, m := range mask { // in a flat column, the only valid levels are 0 and 1
-		over |= m
-		valid += int(m)
-	}
-	if over > 1 {
-		return nil, 0, errLevel
-	}
-	return mask, valid, nil
+	c.mask = vec.Scratch(c.mask, k+encoding.Padding)
+	valid, err = encoding.DecodeMask(&c.defs, c.mask[:k]) // a flat column has only the levels 0 and 1
+	return c.mask[:k], valid, err
 }
-
-var errLevel = errors.New("a repetition or definition level exceeds the maximum for the schema")
 
 // skipFlat skips n rows. Whole pages are skipped without being decompressed.
 func (c *chunk) skipFlat(n int) error {
@@ -221,7 +254,7 @@ func (c *chunk) decodeLevels() error {
 		}
 	}
 	if slices.Max(lv.ahead) > c.leaf.maxDef || slices.Max(lv.aheadRep) > c.leaf.maxRep {
-		return errLevel
+		return encoding.ErrLevel
 	}
 	c.pageLeft -= k
 	lv.block = k

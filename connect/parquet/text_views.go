@@ -1,24 +1,29 @@
 package parquet
 
 import (
-	"unicode/utf8"
+	"encoding/binary"
+	"unsafe"
 
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/connect/arrowipc/recast"
 	"github.com/rainsql/rainsql/connect/parquet/internal/encoding"
+	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
+	"github.com/rainsql/rainsql/internal/simd"
 )
 
 // readCodes reads dictionary codes and checks that they are in range.
-func (c *textColumn) readCodes(dst []int32, mask []uint8) error {
-	if err := encoding.Decode(&c.codes, dst); err != nil {
+func (c *textColumn) readCodes(dst []int32, mask []uint8, picks *encoding.Picks) error {
+	if picks != nil {
+		codes, err := picks.Codes(&c.codes)
+		if err != nil {
+			return err
+		}
+		copy(dst, codes)
+	} else if err := encoding.Decode(&c.codes, dst); err != nil {
 		return err
 	}
-	most := uint32(0)
-	for _, code := range dst {
-		most = max(most, uint32(code))
-	}
-	if len(dst) > 0 && int64(most) >= int64(c.dict.Len()) {
+	if least, most := simd.Bounds(dst); len(dst) > 0 && (least < 0 || int(most) >= c.dict.Len()) {
 		return encoding.ErrCode
 	}
 	if c.bad != nil {
@@ -36,12 +41,12 @@ func notUTF8(present []uint8, i int) error {
 }
 
 // gather reads dictionary codes and converts them directly to views.
-func (c *textColumn) gather(dst []recast.View, mask []uint8) error {
+func (c *textColumn) gather(dst []recast.View, mask []uint8, picks *encoding.Picks) error {
 	if cap(c.idx) < len(dst) {
 		c.idx = make([]int32, max(len(dst), 1024))
 	}
 	idx := c.idx[:len(dst)]
-	if err := c.readCodes(idx, mask); err != nil {
+	if err := c.readCodes(idx, mask, picks); err != nil {
 		return err
 	}
 	c.lookUp(dst, idx)
@@ -90,7 +95,7 @@ func (c *textColumn) expand() {
 	}
 }
 
-func (c *textColumn) readViews(dst []recast.View, mask []uint8) error {
+func (c *textColumn) readViews(dst []recast.View, mask []uint8, picks *encoding.Picks) error {
 	if len(dst) == 0 {
 		return nil
 	}
@@ -99,11 +104,18 @@ func (c *textColumn) readViews(dst []recast.View, mask []uint8) error {
 	}
 	spans := c.spans[:len(dst)]
 	var own *memory.Buffer
-	arena, err := c.src.Read(spans, func(n int) []byte {
+	alloc := func(n int) []byte {
 		own = memory.NewResizableBuffer(c.mem)
 		own.Resize(n)
 		return own.Bytes()
-	})
+	}
+	var arena []byte
+	var err error
+	if picks != nil {
+		arena, err = c.src.ReadPicked(spans, picks, alloc)
+	} else {
+		arena, err = c.src.Read(spans, alloc)
+	}
 	if own != nil {
 		defer own.Release()
 	}
@@ -120,12 +132,63 @@ func (c *textColumn) readViews(dst []recast.View, mask []uint8) error {
 	if home != nil {
 		buf = c.buffer(home)
 	}
+	setViews(dst, data, spans, buf, base)
+	if !c.text || picks == nil && c.enc == meta.Plain && arePlainValuesUTF8(data, spans, c.width) ||
+		picks == nil && c.enc != meta.Plain && recast.IsASCII(extentOf(data, spans)) {
+		return nil
+	}
 	for i, s := range spans {
-		v := data[s.Off : s.Off+s.Len]
-		if !c.ascii && !utf8.Valid(v) {
+		if !simd.ValidUTF8(data[s.Off : s.Off+s.Len]) {
 			return notUTF8(mask, i)
 		}
-		dst[i].Set(v, buf, base+s.Off)
 	}
 	return nil
+}
+
+// extentOf returns the data from the start of the first span to the end of the last one.
+func extentOf(data []byte, spans []encoding.Span) []byte {
+	last := spans[len(spans)-1]
+	return data[spans[0].Off : last.Off+last.Len]
+}
+
+// arePlainValuesUTF8 reports whether consecutive plain-encoded values are all valid UTF-8. A length
+// prefix that consists of ASCII bytes can neither complete nor continue a character, so the values
+// around such prefixes are validated together.
+func arePlainValuesUTF8(data []byte, spans []encoding.Span, width int) bool {
+	for len(spans) > 0 {
+		n := 1
+		for width == 0 && n < len(spans) && uint32(spans[n].Len)&0x80808080 == 0 {
+			n++
+		}
+		if b := extentOf(data, spans[:n]); !recast.IsASCII(b) && !simd.ValidUTF8(b) {
+			return false
+		}
+		spans = spans[n:]
+	}
+	return true
+}
+
+// inlineMasks selects, for each length, the bytes that a view holds of the first 4 and the next 8
+// bytes of a value. The last entry is for values that are not stored inline.
+var inlineMasks = [recast.InlineMax + 2][2]uint64{
+	{0, 0}, {1<<8 - 1, 0}, {1<<16 - 1, 0}, {1<<24 - 1, 0}, {1<<32 - 1, 0},
+	{1<<32 - 1, 1<<8 - 1}, {1<<32 - 1, 1<<16 - 1}, {1<<32 - 1, 1<<24 - 1}, {1<<32 - 1, 1<<32 - 1},
+	{1<<32 - 1, 1<<40 - 1}, {1<<32 - 1, 1<<48 - 1}, {1<<32 - 1, 1<<56 - 1}, {1<<32 - 1, 1<<64 - 1},
+	{1<<32 - 1, 0},
+}
+
+// setViews writes a view for each span of data, which starts at the given offset of buffer buf. It
+// does not branch on the lengths, because short and long values often alternate at random.
+func setViews(dst []recast.View, data []byte, spans []encoding.Span, buf, base int32) {
+	words := unsafe.Slice((*[2]uint64)(unsafe.Pointer(unsafe.SliceData(dst))), len(dst))[:len(spans)]
+	for i, s := range spans {
+		if int(s.Off) > len(data)-recast.InlineMax {
+			dst[i].Set(data[s.Off:s.Off+s.Len], buf, base+s.Off)
+			continue
+		}
+		v, masks := (*[recast.InlineMax]byte)(data[s.Off:]), &inlineMasks[min(uint32(s.Len), recast.InlineMax+1)]
+		location := (uint64(uint32(buf)) | uint64(base+s.Off)<<32) & uint64(int64(recast.InlineMax-s.Len)>>63)
+		words[i][0] = uint64(s.Len) | uint64(binary.LittleEndian.Uint32(v[:]))&masks[0]<<32
+		words[i][1] = binary.LittleEndian.Uint64(v[4:])&masks[1] | location
+	}
 }

@@ -112,15 +112,15 @@ type Number interface{ uint8 | int32 }
 // Decode fills dst with the next values.
 func Decode[T Number](h *Hybrid, dst []T) error {
 	for len(dst) > 0 {
+		if h.run == 0 && h.group == 0 {
+			dst = decodeShortRuns(h, dst)
+		}
 		if err := h.next(); err != nil {
 			return err
 		}
 		if h.run > 0 {
 			k := min(len(dst), h.run)
-			v := T(h.value)
-			for i := range dst[:k] {
-				dst[i] = v
-			}
+			fill(dst[:k], T(h.value))
 			h.run -= k
 			dst = dst[k:]
 			continue
@@ -132,4 +132,26 @@ func Decode[T Number](h *Hybrid, dst []T) error {
 		dst = dst[k:]
 	}
 	return nil
+}
+
+// decodeShortRuns decodes the RLE runs with one-byte headers that come next, and returns the rest
+// of dst, which is not empty. Clustered data has many such runs, each of only a few values.
+func decodeShortRuns[T Number](h *Hybrid, dst []T) []T {
+	size := int(h.width+7) / 8
+	data, pos, mask := h.data, h.pos, uint64(1)<<(8*size)-1
+	for len(data)-pos >= 8 {
+		word := binary.LittleEndian.Uint64(data[pos:])
+		n := int(word >> 1 & 0x3f)
+		if word&0x81 != 0 || n+8 > len(dst) {
+			break
+		}
+		v := T(word >> 8 & mask)
+		for i := 0; i < n; i += 8 { // the next run overwrites the excess
+			to := (*[8]T)(dst[i:])
+			to[0], to[1], to[2], to[3], to[4], to[5], to[6], to[7] = v, v, v, v, v, v, v, v
+		}
+		dst, pos = dst[n:], pos+1+size
+	}
+	h.pos = pos
+	return dst
 }

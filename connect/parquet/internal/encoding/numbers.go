@@ -24,9 +24,9 @@ type Numbers[T Fixed] struct {
 	plain []byte // unread plain-encoded values, or the whole page for BYTE_STREAM_SPLIT
 	codes Hybrid
 	delta Delta
-	split int     // total number of values, for BYTE_STREAM_SPLIT
-	at    int     // number of values returned, for BYTE_STREAM_SPLIT
-	idx   []int32 // scratch space for dictionary codes
+	split int // total number of values, for BYTE_STREAM_SPLIT
+	at    int // number of values returned, for BYTE_STREAM_SPLIT
+	all   []T // scratch space for ReadPicked
 }
 
 // Few is the number of values to decode at a time. It is small enough that the values are still in
@@ -102,7 +102,7 @@ func Unknown(enc meta.Encoding) error {
 func (p *Numbers[T]) Read(dst []T) error {
 	switch p.enc {
 	case meta.PlainDictionary, meta.RLEDictionary:
-		return p.gather(dst)
+		return Gather(&p.codes, p.dict, dst)
 	case meta.DeltaBinaryPacked:
 		switch dst := any(dst).(type) {
 		case []int32:
@@ -127,45 +127,75 @@ func (p *Numbers[T]) Read(dst []T) error {
 	return nil
 }
 
-func (p *Numbers[T]) gather(dst []T) error {
+// DictionaryValues returns the values that were passed to Dictionary.
+func (p *Numbers[T]) DictionaryValues() []T { return p.dict }
+
+// DictionaryCodes returns the codes of the current page, or nil if the page has another encoding.
+func (p *Numbers[T]) DictionaryCodes() *Hybrid {
+	if p.enc == meta.PlainDictionary || p.enc == meta.RLEDictionary {
+		return &p.codes
+	}
+	return nil
+}
+
+// Gather fills dst with the dictionary values of the next codes.
+func Gather[T any](h *Hybrid, dict, dst []T) error {
+	const longRun = 64
+	var codes [Few]int32
 	for len(dst) > 0 {
-		code, n, err := p.codes.Run()
+		code, n, err := h.Run()
 		if err != nil {
 			return err
 		}
-		if n > 0 {
-			if int64(code) >= int64(len(p.dict)) {
+		if n >= longRun {
+			if int64(code) >= int64(len(dict)) {
 				return ErrCode
 			}
 			n = min(n, len(dst))
-			v := p.dict[code]
-			for i := range dst[:n] {
-				dst[i] = v
-			}
-			if err := p.codes.Skip(n); err != nil {
+			fill(dst[:n], dict[code])
+			h.run -= n
+		} else {
+			n = min(len(dst), Few)
+			if err := Decode(h, codes[:n]); err != nil {
 				return err
 			}
-			dst = dst[n:]
-			continue
-		}
-		if p.idx == nil {
-			p.idx = make([]int32, Few)
-		}
-		n = min(p.codes.group, len(dst), Few)
-		idx := p.idx[:n]
-		if err := Decode(&p.codes, idx); err != nil {
-			return err
-		}
-		dict := p.dict
-		for i, c := range idx {
-			if uint(c) >= uint(len(dict)) {
-				return ErrCode
+			if err := lookUp(dst, dict, codes[:n]); err != nil {
+				return err
 			}
-			dst[i] = dict[c]
 		}
 		dst = dst[n:]
 	}
 	return nil
+}
+
+// lookUp writes the dictionary value of each code to dst.
+func lookUp[T any](dst, dict []T, codes []int32) error {
+	n := uint(len(dict))
+	for ; len(codes) >= 4 && len(dst) >= 4; codes, dst = codes[4:], dst[4:] {
+		a, b, c, d := uint(codes[0]), uint(codes[1]), uint(codes[2]), uint(codes[3])
+		if a >= n || b >= n || c >= n || d >= n {
+			return ErrCode
+		}
+		dst[0], dst[1], dst[2], dst[3] = dict[a], dict[b], dict[c], dict[d]
+	}
+	for i, c := range codes {
+		if uint(c) >= n {
+			return ErrCode
+		}
+		dst[i] = dict[c]
+	}
+	return nil
+}
+
+// fill sets every element of dst to v.
+func fill[T any](dst []T, v T) {
+	n := min(len(dst), 16)
+	for i := range dst[:n] {
+		dst[i] = v
+	}
+	for n < len(dst) {
+		n += copy(dst[n:], dst[:n])
+	}
 }
 
 // gatherByteStreams decodes BYTE_STREAM_SPLIT, which stores the first bytes of all values, then the

@@ -1,6 +1,10 @@
 package encoding
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+
+	"github.com/rainsql/rainsql/internal/simd"
+)
 
 // unpack decodes bit-packed values of the given width, starting at the given bit offset. The data
 // must be followed by Padding readable bytes.
@@ -21,6 +25,11 @@ func unpack[T Number](dst []T, data []byte, bit int, width uint) {
 // unpackMultiplesOfEight decodes byte-aligned values in groups of eight and returns the number of
 // values decoded.
 func unpackMultiplesOfEight[T Number](dst []T, data []byte, width uint) int {
+	if codes, ok := any(dst).([]int32); ok {
+		if n := simd.UnpackBits(codes, data, int(width)); n > 0 {
+			return n
+		}
+	}
 	switch width {
 	case 1:
 		return unpackEights[T, [1]byte](dst, data)

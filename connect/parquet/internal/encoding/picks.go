@@ -1,0 +1,79 @@
+package encoding
+
+import "github.com/rainsql/rainsql/connect/parquet/internal/meta"
+
+// Picks selects some of the next values of a page. Reading them consumes the other values too.
+type Picks struct {
+	At []int32 // ascending indexes of the selected values
+	Of int     // number of values to consume
+
+	codes []int32
+	spans []Span
+}
+
+// Pick copies the selected elements of all to dst.
+func Pick[T any](p *Picks, dst, all []T) {
+	dst = dst[:len(p.At)]
+	for i, at := range p.At {
+		dst[i] = all[at]
+	}
+}
+
+// Codes returns the selected dictionary codes. The result is valid until the next call.
+func (p *Picks) Codes(h *Hybrid) ([]int32, error) {
+	p.codes = resized(p.codes, p.Of)
+	if err := Decode(h, p.codes); err != nil {
+		return nil, err
+	}
+	Pick(p, p.codes, p.codes)
+	return p.codes[:len(p.At)], nil
+}
+
+// ReadPicked fills dst with the selected values.
+func (p *Numbers[T]) ReadPicked(dst []T, picks *Picks) error {
+	if h := p.DictionaryCodes(); h != nil {
+		return GatherPicked(h, p.dict, dst, picks)
+	}
+	if width := size[T](); p.enc == meta.Plain && len(picks.At) < picks.Of/16 {
+		data := p.plain
+		if err := p.Skip(picks.Of); err != nil {
+			return err
+		}
+		for i, at := range picks.At {
+			copyPlain(dst[i:i+1], data[int(at)*width:])
+		}
+		return nil
+	}
+	p.all = resized(p.all, picks.Of)
+	if err := p.Read(p.all); err != nil {
+		return err
+	}
+	Pick(picks, dst, p.all)
+	return nil
+}
+
+// GatherPicked is like Gather, but for the selected codes.
+func GatherPicked[T any](h *Hybrid, dict, dst []T, picks *Picks) error {
+	codes, err := picks.Codes(h)
+	if err != nil {
+		return err
+	}
+	return lookUp(dst, dict, codes)
+}
+
+// ReadPicked is like Read, but locates only the selected values.
+func (p *Strings) ReadPicked(dst []Span, picks *Picks, alloc func(n int) []byte) (arena []byte, err error) {
+	picks.spans = resized(picks.spans, picks.Of)
+	if arena, err = p.Read(picks.spans, alloc); err == nil {
+		Pick(picks, dst, picks.spans)
+	}
+	return arena, err
+}
+
+// resized returns a slice of length n with arbitrary contents.
+func resized[T any](s []T, n int) []T {
+	if cap(s) < n {
+		return make([]T, n, n+n/4)
+	}
+	return s[:n]
+}
