@@ -23,6 +23,7 @@ type pattern struct {
 	needle match.Needle
 	sought []byte         // needle.Text as bytes, used as a prefilter
 	lines  lineMatcher    // fast matcher for strings without newlines
+	groups groupFinder    // fast search for capture groups
 	later  *regexp.Regexp // finds the first match that starts after the first character; compiled lazily
 }
 
@@ -138,7 +139,7 @@ func (p *pattern) earliest(from, at int) int {
 }
 
 // find returns the first match in s that starts at or after the given offset, or nil. The result
-// has the format of FindSubmatchIndex.
+// has the format of FindSubmatchIndex, and is valid until the next search.
 func (p *pattern) find(env *Env, s []byte, from int) ([]int, error) {
 	start := from
 	if p.needle.Text != "" {
@@ -180,6 +181,11 @@ func shiftMatch(at []int, offset int) []int {
 
 func (p *pattern) search(env *Env, re *regexp.Regexp, s []byte) ([]int, error) {
 	if p.size*len(s) <= quickWork {
+		if re == p.re {
+			if at, ok := p.groups.find(p, s); ok {
+				return at, nil
+			}
+		}
 		return re.FindSubmatchIndex(s), nil
 	}
 	r := newStoppable(env, p, s)
@@ -290,4 +296,29 @@ func (l *lineMatcher) ready(p *pattern) bool {
 		}
 	}
 	return l.Automaton != nil
+}
+
+// A groupFinder holds the backtracker for a pattern. The backtracker is built after the pattern has
+// been used for many rows, and is discarded if it abandons most searches.
+type groupFinder struct {
+	*match.Backtracker
+	asked, abandoned int
+}
+
+// find is like FindSubmatchIndex. The ok result is false if the caller must use package regexp.
+func (g *groupFinder) find(p *pattern, s []byte) (at []int, ok bool) {
+	if g.asked++; g.asked == rowsBeforeLines && p.size < maxCompiledSize {
+		if prog, err := syntax.Compile(p.lines.tree); err == nil {
+			g.Backtracker = match.NewBacktracker(prog, p.re.NumSubexp())
+		}
+	}
+	if g.Backtracker == nil {
+		return nil, false
+	}
+	if at, ok = g.Find(s); !ok {
+		if g.abandoned++; g.abandoned > g.asked/2 {
+			g.Backtracker = nil
+		}
+	}
+	return at, ok
 }

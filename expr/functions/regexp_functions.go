@@ -193,16 +193,21 @@ func extractAllKernel(c *kernelCall) (arrow.Array, error) {
 }
 
 func replaceKernel(c *kernelCall) (arrow.Array, error) {
-	s, pattern, with, options := bytesIn(c.args[0]), textIn(c.args[1]), textIn(c.args[2]), c.optionalText(3)
+	s, source, with, options := bytesIn(c.args[0]), textIn(c.args[1]), textIn(c.args[2]), c.optionalText(3)
 	var buf []byte
+	var checked *pattern // the last pattern that the replacement was checked against
 	return mapRows(c, bytesOut(c), func(i int) ([]byte, error) {
 		o := options(i)
-		re, err := c.regexp(pattern(i), o, false)
+		re, err := c.regexp(source(i), o, false)
 		if err != nil {
 			return nil, err
 		}
-		if err := checkGroups(re.re.NumSubexp(), with(i)); err != nil {
-			return nil, err
+		replacement := with(i)
+		if re != checked || !c.args[2].IsConstant {
+			if err := checkGroups(re.re.NumSubexp(), replacement); err != nil {
+				return nil, err
+			}
+			checked = re
 		}
 		text, last := s(i), 0
 		buf = buf[:0]
@@ -211,7 +216,7 @@ func replaceKernel(c *kernelCall) (arrow.Array, error) {
 				return err
 			}
 			last = at[1]
-			buf, err = appendReplacement(c, buf, with(i), text, at)
+			buf, err = appendReplacement(c, buf, replacement, text, at)
 			return err
 		}
 		if strings.Contains(o, "g") {
