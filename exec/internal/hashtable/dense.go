@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/simd"
 )
 
 // A denseKeyTable maps a single integer key to its group by direct array indexing. It applies when
@@ -141,10 +142,7 @@ func boundsOf[T int8 | int16 | int32 | int64](v []T, null vec.Validity) (from, t
 	if len(v) == 0 {
 		return from, to
 	}
-	least, most := v[0], v[0]
-	for _, x := range v {
-		least, most = min(least, x), max(most, x)
-	}
+	least, most := simd.Bounds(v)
 	return int64(least), int64(most)
 }
 

@@ -45,20 +45,12 @@ func (t *Table) Find(keys []arrow.Array, n int, out []int32) {
 
 // findHashed looks up the groups of the keys from the last call to writeWords.
 func (t *Table) findHashed(hashes []uint64, out []int32) {
-	slots := t.slots.V
-	mask := uint64(len(slots) - 1)
-	var seen [prefetchedSlots]groupSlot
-	for from := 0; from < len(hashes); from += prefetchedSlots {
-		some := hashes[from:min(from+prefetchedSlots, len(hashes))]
-		t.prefetchSlots(some, &seen)
-		for i, h := range some {
-			key := t.words[(from+i)*t.width:][:t.width]
-			s, at := seen[i], h>>32&mask
-			for s != 0 && !(s.mayHaveHash(h) && t.isSameKey(t.rows.row(s.group()), key, h)) {
-				at = (at + 1) & mask
-				s = slots[at]
+	for from := 0; from < len(hashes); from += probeBlock {
+		t.prepareBlock(hashes, from)
+		for i, end := from, min(from+probeBlock, len(hashes)); i < end; i++ {
+			if i, _ = findInBlock(t, hashes, i, end, out); i < end {
+				out[i] = NotFound
 			}
-			out[from+i] = int32(uint32(s)) - 1 // NotFound if the slot is empty
 		}
 	}
 }

@@ -1,6 +1,8 @@
 package hashtable
 
 import (
+	"slices"
+
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/expr/vec"
@@ -11,55 +13,75 @@ import (
 type groupRows struct {
 	mem    memory.Allocator
 	width  int
-	blocks []vec.ZeroedSlice[uint64]
+	blocks [][]uint64
+	slabs  []vec.ZeroedSlice[uint64] // the allocations that hold the blocks
 	n      int
 }
 
 const (
 	blockBits = 16
 	blockRows = 1 << blockBits
+	// A table with more blocks than singleBlocks allocates several at a time, so that the operating
+	// system can back them with huge pages.
+	singleBlocks = 4
+	slabBlocks   = 2
 )
 
 // row returns the row of a group.
 func (r *groupRows) row(g uint32) []uint64 {
-	return r.blocks[g>>blockBits].V[int(g&(blockRows-1))*r.width:][:r.width]
+	return r.blocks[g>>blockBits][int(g&(blockRows-1))*r.width:][:r.width]
+}
+
+// firstWord returns the address of a group's row.
+func (r *groupRows) firstWord(g uint32) *uint64 {
+	return &r.blocks[g>>blockBits][int(g&(blockRows-1))*r.width]
 }
 
 // add appends a row that consists of the hash followed by the key.
 func (r *groupRows) add(hash uint64, key []uint64) []uint64 {
-	if at := r.n >> blockBits; at == len(r.blocks) || at == 0 && len(r.blocks[0].V) < (r.n+1)*r.width {
+	if at := r.n >> blockBits; at == len(r.blocks) || at == 0 && len(r.blocks[0]) < (r.n+1)*r.width {
 		r.addBlock()
 	}
 	row := r.row(uint32(r.n))
 	r.n++
 	row[0] = hash
-	copy(row[1:], key)
+	for i, w := range key { // faster than copy for a few words
+		row[1+i] = w
+	}
 	return row
 }
 
 // addBlock adds capacity for at least one more row. The first block starts small and grows
 // gradually, because most tables are small.
 func (r *groupRows) addBlock() {
-	size := blockRows
 	if r.n < blockRows {
-		size = max(64, 2*r.n)
+		if r.slabs == nil {
+			r.slabs, r.blocks = make([]vec.ZeroedSlice[uint64], 1), make([][]uint64, 1)
+		}
+		r.slabs[0].Resize(r.mem, max(64, 2*r.n)*r.width)
+		r.blocks[0] = r.slabs[0].V
+		return
 	}
-	if at := r.n >> blockBits; at == len(r.blocks) {
-		r.blocks = append(r.blocks, vec.ZeroedSlice[uint64]{})
+	blocks := 1
+	if len(r.blocks) >= singleBlocks {
+		blocks = slabBlocks
 	}
-	r.blocks[r.n>>blockBits].Resize(r.mem, size*r.width)
+	var slab vec.ZeroedSlice[uint64]
+	slab.Resize(r.mem, blocks*blockRows*r.width)
+	r.slabs = append(r.slabs, slab)
+	r.blocks = slices.AppendSeq(r.blocks, slices.Chunk(slab.V, blockRows*r.width))
 }
 
 func (r *groupRows) bytes() (n int64) {
-	for i := range r.blocks {
-		n += r.blocks[i].Bytes()
+	for i := range r.slabs {
+		n += r.slabs[i].Bytes()
 	}
 	return n
 }
 
 func (r *groupRows) release() {
-	for i := range r.blocks {
-		r.blocks[i].Release(r.mem)
+	for i := range r.slabs {
+		r.slabs[i].Release(r.mem)
 	}
-	r.blocks, r.n = nil, 0
+	r.blocks, r.slabs, r.n = nil, nil, 0
 }

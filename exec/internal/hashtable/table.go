@@ -11,6 +11,7 @@ import (
 	"bytes"
 	"math"
 	"math/bits"
+	"slices"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
@@ -38,8 +39,10 @@ type Table struct {
 // lookupBuffers is the scratch space for looking up a batch. Each task that reads a shared table
 // has its own.
 type lookupBuffers struct {
-	rowHashes []uint64
-	sum       uint64
+	rowHashes  []uint64
+	starts     []uint32 // see prepareBlock
+	prefetches bool
+	sum        uint64
 	keyWords
 }
 
@@ -57,6 +60,16 @@ func (s groupSlot) group() uint32 { return uint32(s) - 1 }
 
 // mayHaveHash reports whether the slot's key may have the given hash.
 func (s groupSlot) mayHaveHash(hash uint64) bool { return (uint64(s)^hash)>>32 == 0 }
+
+// hasOtherHash reports whether the slot has a key whose hash differs from the given one. The
+// product lets the caller test both conditions with one branch.
+func (s groupSlot) hasOtherHash(hash uint64) bool { return (uint64(s)^hash)>>32*uint64(uint32(s)) != 0 }
+
+// groupOrFirst returns the slot's group, or 0 if the slot is empty.
+func (s groupSlot) groupOrFirst() uint32 {
+	g := int64(uint32(s)) - 1
+	return uint32(g &^ (g >> 63))
+}
 
 // Rejected is the group that Insert reports for a key that a frozen table does not contain.
 const Rejected = math.MaxUint32
@@ -153,8 +166,16 @@ func (t *Table) reserve(n int) {
 		}
 		return
 	}
-	for _, s := range old.V { // this order keeps the writes nearly sequential
-		if s != 0 {
+	// This order keeps the writes nearly sequential. The used slots are collected first, because a
+	// branch on whether a slot is empty is unpredictable.
+	var used [256]groupSlot
+	for some := range slices.Chunk(old.V, len(used)) {
+		n := uint64(0)
+		for _, s := range some {
+			used[uint8(n)] = s
+			n += (uint64(uint32(s)) + math.MaxUint32) >> 32
+		}
+		for _, s := range used[:n] {
 			t.insertSlot(s)
 		}
 	}
@@ -171,79 +192,38 @@ func (t *Table) insertSlot(s groupSlot) {
 	slots[at] = s
 }
 
-// prefetchedSlots is the number of keys whose first slot is loaded before any key is compared. This
-// overlaps the cache misses when the table is larger than the CPU cache.
-const prefetchedSlots = 64
-
 // findOrAddHashed looks up the groups of the keys from the last call to writeWords, and creates
 // groups for new keys. Those keys start at the given row.
 func (t *Table) findOrAddHashed(first int, hashes []uint64, out []uint32) error {
-	slots := t.slots.V
-	mask := uint64(len(slots) - 1)
-	var seen [prefetchedSlots]groupSlot
 	asked := int64(0)
-	for from := 0; from < len(hashes); from += prefetchedSlots {
-		some := hashes[from:min(from+prefetchedSlots, len(hashes))]
-		t.prefetchSlots(some, &seen)
-		for i, h := range some {
-			key := t.words[(from+i)*t.width:][:t.width]
-			s, at := seen[i], h>>32&mask
-			if s == 0 { // the slot may have been filled since the prefetch
-				s = slots[at]
+	for from := 0; from < len(hashes); from += probeBlock {
+		t.prepareBlock(hashes, from)
+		for i, end := from, min(from+probeBlock, len(hashes)); i < end; i++ {
+			var at uint64
+			if i, at = findInBlock(t, hashes, i, end, out); i == end {
+				break
 			}
-			for s != 0 && !(s.mayHaveHash(h) && t.isSameKey(t.rows.row(s.group()), key, h)) {
-				at = (at + 1) & mask
-				s = slots[at]
+			if t.full {
+				out[i] = Rejected
+				continue
 			}
-			if s == 0 && !t.full {
-				s = slotOf(uint32(t.Len()), h)
-				slots[at] = s
-				size := t.addGroup(key, h)
-				t.fresh = append(t.fresh, int32(first+from+i))
-				if asked += size; size > 0 {
-					// Request the memory now, since the operator's account is updated only after
-					// the batch.
-					if err := vec.RequestMemory(t.mem, asked); err != nil {
-						return err
-					}
+			out[i] = uint32(t.Len())
+			t.slots.V[at] = slotOf(out[i], hashes[i])
+			t.fresh = append(t.fresh, int32(first+i))
+			row := t.rows.add(hashes[i], t.words[i*t.width:][:t.width])
+			if !t.long {
+				continue
+			}
+			// Request the memory now, since the operator's account is updated only after the batch.
+			size := t.storeTexts(row)
+			if asked += size; size > 0 {
+				if err := vec.RequestMemory(t.mem, asked); err != nil {
+					return err
 				}
 			}
-			out[from+i] = uint32(s) - 1 // Rejected if the slot is empty
 		}
 	}
 	return nil
-}
-
-// prefetchSlots loads the first slot for each hash, and the first word of that slot's group.
-func (t *Table) prefetchSlots(hashes []uint64, seen *[prefetchedSlots]groupSlot) {
-	slots := t.slots.V
-	mask := uint64(len(slots) - 1)
-	for i, h := range hashes {
-		seen[i] = slots[h>>32&mask]
-	}
-	sum := uint64(0)
-	for _, s := range seen[:len(hashes)] {
-		if s != 0 {
-			sum += t.rows.row(s.group())[0]
-		}
-	}
-	t.sum = sum // keeps the compiler from eliminating the loads
-}
-
-// isSameKey reports whether the given key equals the key in a group's row.
-func (t *Table) isSameKey(row, key []uint64, hash uint64) bool {
-	if row[0] != hash {
-		return false
-	}
-	if t.long {
-		return t.hasSameTexts(row, key)
-	}
-	for i, w := range key {
-		if row[1+i] != w {
-			return false
-		}
-	}
-	return true
 }
 
 func (t *Table) hasSameTexts(row, key []uint64) bool {
@@ -263,12 +243,10 @@ func (t *Table) hasSameTexts(row, key []uint64) bool {
 	return true
 }
 
-// addGroup creates a group and returns the size of its long strings in bytes.
-func (t *Table) addGroup(key []uint64, hash uint64) (size int64) {
-	row := t.rows.add(hash, key)
-	if !t.long {
-		return 0
-	}
+// storeTexts copies the long strings of a new group's row from the batch, and returns their size in
+// bytes.
+func (t *Table) storeTexts(row []uint64) (size int64) {
+	key := row[1:]
 	if t.texts == nil {
 		t.texts = make([]vec.TextHeap, len(t.columns))
 	}
