@@ -78,6 +78,9 @@ type TextHeap struct {
 	bytes  int64
 }
 
+// hugeBlock is the block size of a large heap. It is the size of a huge page.
+const hugeBlock = 2 << 20
+
 // Bytes returns the total size of the heap's blocks.
 func (h *TextHeap) Bytes() int64 { return h.bytes }
 
@@ -86,6 +89,9 @@ func (h *TextHeap) Add(text []byte) (tail uint64) {
 	last := len(h.blocks) - 1
 	if last < 0 || h.used+len(text) > h.blocks[last].Len() {
 		size := max(min(firstBlock<<min(len(h.blocks), 8), maxBlock), len(text))
+		if h.bytes >= 2*hugeBlock {
+			size = max(size, hugeBlock)
+		}
 		b := memory.NewResizableBuffer(h.Mem)
 		b.Resize(size)
 		h.blocks, h.used, h.bytes = append(h.blocks, b), 0, h.bytes+int64(size)

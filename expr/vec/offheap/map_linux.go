@@ -8,7 +8,7 @@ import (
 
 // largePages is the minimum mapping size for which huge pages are requested. The kernel then
 // commits 2 MB at a time, even if only a small part is used.
-const largePages = 16 << 20
+const largePages = 2 << 20
 
 var page = os.Getpagesize()
 

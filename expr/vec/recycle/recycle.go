@@ -45,9 +45,9 @@ func mayKeep(bytes int) bool {
 var OverwriteFreed bool
 
 const (
-	smallest = 1 << 10 // smaller blocks are not worth pooling
-	largest  = 8 << 20 // larger blocks are too rare to pool
-	classes  = 4 * 14  // four size classes per power of two
+	smallest = 1 << 10  // smaller blocks are not worth pooling
+	largest  = 16 << 20 // larger blocks are too rare to pool
+	classes  = 4 * 15   // four size classes per power of two
 )
 
 // New returns a pool that keeps at most maxBytes of idle memory. Its allocations are not zeroed.
