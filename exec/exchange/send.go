@@ -100,10 +100,11 @@ func (m *multiSender) flow() op.Flow {
 // bits of the hash, because the downstream hash tables use lower ones.
 type hashSender struct {
 	multiSender
-	mem    memory.Allocator
-	keys   []int
-	hashes []uint64
-	parts  [][]int32
+	mem     memory.Allocator
+	keys    []int
+	hashes  []uint64
+	parts   [][]int32
+	allRows []int32
 
 	byKeyGroup bool // each receiver owns a set of key groups of a query's state
 }
@@ -119,28 +120,7 @@ func (h *hashSender) Send(ctx context.Context, b *op.Batch) (op.Flow, error) {
 	for i, k := range h.keys {
 		vec.Hash(b.Cols[k], hashes, i > 0)
 	}
-	if h.parts == nil {
-		h.parts = make([][]int32, len(h.to))
-	}
-	for i := range h.parts {
-		h.parts[i] = h.parts[i][:0]
-	}
-	put := func(row int32) {
-		p, _ := bits.Mul64(hashes[row], uint64(len(h.to)))
-		if h.byKeyGroup {
-			p = uint64(state.Owner(state.KeyGroup(hashes[row]), len(h.to)))
-		}
-		h.parts[p] = append(h.parts[p], row)
-	}
-	if b.Sel == nil {
-		for i := range b.Rows {
-			put(int32(i))
-		}
-	} else {
-		for _, r := range b.Sel {
-			put(r)
-		}
-	}
+	h.partition(hashes, b.Sel)
 	for i, rows := range h.parts {
 		if len(rows) == 0 || h.to[i].isStopped() {
 			continue
@@ -156,6 +136,33 @@ func (h *hashSender) Send(ctx context.Context, b *op.Batch) (op.Flow, error) {
 		}
 	}
 	return h.flow(), nil
+}
+
+// partition sets h.parts to the rows for each receiver. A nil selection stands for all rows.
+func (h *hashSender) partition(hashes []uint64, sel []int32) {
+	if h.parts == nil {
+		h.parts = make([][]int32, len(h.to))
+	}
+	if sel == nil {
+		h.allRows = vec.Scratch(h.allRows, len(hashes))
+		vec.SetRowIndexes(h.allRows)
+		sel = h.allRows
+	}
+	parts := h.parts
+	for i := range parts {
+		parts[i] = parts[i][:0]
+	}
+	if h.byKeyGroup {
+		for _, row := range sel {
+			p := state.Owner(state.KeyGroup(hashes[row]), len(parts))
+			parts[p] = append(parts[p], row)
+		}
+		return
+	}
+	for _, row := range sel {
+		p, _ := bits.Mul64(hashes[row], uint64(len(parts)))
+		parts[p] = append(parts[p], row)
+	}
 }
 
 // A broadcastSender sends every batch to all receivers.

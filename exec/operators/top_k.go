@@ -22,6 +22,7 @@ type TopK struct {
 	buffer  rowstore.Buffer
 	bound   []arrow.Array // key columns as of the last trim, with the worst row last; initially nil
 	account *op.Account
+	allRows []int32
 	scan    *connect.Bound // lets the upstream scan skip rows beyond the bound; may be nil
 }
 
@@ -60,7 +61,12 @@ func (t *TopK) Push(ctx context.Context, _ int, b *op.Batch, _ op.Output) (op.Fl
 func (t *TopK) candidates(b *op.Batch) []int32 {
 	rows := b.Sel
 	if rows == nil {
-		rows = vec.RowIndexes(b.Rows)
+		t.allRows = vec.Scratch(t.allRows, b.Rows)
+		vec.SetRowIndexes(t.allRows)
+		rows = t.allRows
+	}
+	if t.bound != nil {
+		rows = t.rowsWithinOwnBound(rows, b.Cols[t.keys[0].Column])
 	}
 	rows = rowsWithinBound(rows, b.Cols[t.keys[0].Column], t.scan)
 	if t.bound == nil || len(rows) == 0 {
@@ -72,6 +78,27 @@ func (t *TopK) candidates(b *op.Batch) []int32 {
 	kept := make([]int32, 0, 64)
 	for _, r := range rows {
 		if compare(int(r), last) < 0 {
+			kept = append(kept, r)
+		}
+	}
+	return kept
+}
+
+// rowsWithinOwnBound drops the rows that an integer first key alone shows to be no better than the
+// worst row held. It is much faster than a comparator.
+func (t *TopK) rowsWithinOwnBound(rows []int32, a arrow.Array) []int32 {
+	bound, isInteger := conditionValueAt(t.bound[0], t.bound[0].Len()-1).(int64)
+	if !isInteger || a.DataType().ID() != arrow.INT64 || !vec.ValidityOf(a).None() {
+		return rows
+	}
+	flip := int64(0) // inverting the bits reverses the order
+	if t.keys[0].Desc {
+		flip = -1
+	}
+	values, keepsTies := vec.Values[int64](a), len(t.keys) > 1
+	var kept []int32
+	for _, r := range rows {
+		if v := values[r]; v^flip < bound^flip || keepsTies && v == bound {
 			kept = append(kept, r)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/simd"
 )
 
 // A stateAccumulator keeps a value of type S for each group. The zero value of S is an empty group.
@@ -80,6 +81,13 @@ func eachGroup[T vec.FixedWidth](mem memory.Allocator, t types.Type, n int, f fu
 	return b.Finish()
 }
 
+// integerColumn returns a copy of the values as an INT column.
+func integerColumn(mem memory.Allocator, values []int64) arrow.Array {
+	b := vec.NewUnclearedBuilder[int64](mem, types.INT.Arrow(), len(values))
+	copy(b.Values, values)
+	return b.Finish()
+}
+
 var errStates = errors.New("state columns do not match this aggregate")
 
 // checkStates returns an error unless the state columns have the expected Arrow types.
@@ -134,7 +142,7 @@ func newCountAccumulator(
 		return nil
 	}
 	f.result = func(mem memory.Allocator, s []int64) (arrow.Array, error) {
-		return perGroup(mem, types.INT, s, func(n int64) (int64, bool) { return n, true }), nil
+		return integerColumn(mem, s), nil
 	}
 	f.state = oneState(f.result)
 	return f
@@ -198,7 +206,8 @@ func intExtremeOf[T int8 | int16 | int32 | int64](t types.Type, mem memory.Alloc
 		}
 		vals := vec.Values[T](args[0])[:len(groups)]
 		if vec.AllSame(groups) {
-			groups, vals = groups[:1], []T{maxFlipped(vals, flip) ^ flip}
+			least, most := simd.Bounds(vals)
+			groups, vals = groups[:1], []T{max(least^flip, most^flip) ^ flip}
 		}
 		for i, g := range groups {
 			b, v := &s[g], vals[i]^flip
@@ -211,18 +220,6 @@ func intExtremeOf[T int8 | int16 | int32 | int64](t types.Type, mem memory.Alloc
 	}
 	f.merge = f.update
 	return f
-}
-
-// maxFlipped returns the maximum of v^flip over a non-empty slice.
-func maxFlipped[T int8 | int16 | int32 | int64](vals []T, flip T) T {
-	a, b := vals[0]^flip, vals[len(vals)-1]^flip
-	for ; len(vals) >= 4; vals = vals[4:] { // two independent chains keep the CPU busy
-		a, b = max(a, vals[0]^flip, vals[1]^flip), max(b, vals[2]^flip, vals[3]^flip)
-	}
-	for _, v := range vals {
-		a = max(a, v^flip)
-	}
-	return max(a, b)
 }
 
 func extremeOf[T vec.FixedWidth](

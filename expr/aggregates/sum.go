@@ -38,7 +38,7 @@ func newSum(c *Call, mem memory.Allocator) (Accumulator, error) {
 				return nil,
 					errkind.OutOfRange.Errorf("sum: the result is out of range for %s: cast the values to FLOAT", c.T)
 			}
-			return eachGroup(mem, c.T, s.groups, func(g int) (decimal128.Num, bool) { return s.num(g), s.has(g) }), nil
+			return s.decimals(c.T), nil
 		}), nil
 	}
 	return newExactSums(c, mem, false, func(s *exactSums) (arrow.Array, error) {
@@ -48,7 +48,10 @@ func newSum(c *Call, mem memory.Allocator) (Accumulator, error) {
 					"cast the values to DECIMAL or FLOAT", s.num(g).BigInt())
 			}
 		}
-		return eachGroup(mem, c.T, s.groups, func(g int) (int64, bool) { return s.low.V[g], s.has(g) }), nil
+		b := vec.NewUnclearedBuilder[int64](mem, c.T.Arrow(), s.groups)
+		copy(b.Values, s.low.V)
+		s.markEmptyGroups(&b.Nulls)
+		return b.Finish(), nil
 	}), nil
 }
 

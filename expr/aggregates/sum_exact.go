@@ -11,6 +11,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
 	"github.com/rainsql/rainsql/internal/errkind"
+	"github.com/rainsql/rainsql/internal/simd"
 )
 
 // exactSums sums INTs and DECIMALs in 128 bits. The sum of group g is high[g]·2⁶⁴ + low[g]. Nearly
@@ -97,6 +98,11 @@ func (s *exactSums) Update(groups []uint32, args []arrow.Array) error {
 }
 
 func (s *exactSums) addInts(groups []uint32, vals []int64, valid vec.Validity) {
+	if valid.None() && len(groups) > 0 && (len(s.low.V) == 1 || vec.AllSame(groups)) {
+		high, low := simd.Sum(vals[:len(groups)])
+		s.addDecimal(groups[0], decimal128.New(high>>32, uint64(high)<<32).Add(decimal128.FromI64(low)))
+		return
+	}
 	if valid.None() {
 		for from := 0; from < len(groups); {
 			at := from + addInts(s.low.V, groups[from:], vals[from:])
@@ -119,9 +125,6 @@ func (s *exactSums) addInts(groups []uint32, vals []int64, valid vec.Validity) {
 // misses of many iterations.
 func addInts(sums []int64, groups []uint32, vals []int64) int {
 	vals = vals[:len(groups)]
-	if len(sums) == 1 {
-		return addAllInts(&sums[0], vals)
-	}
 	for i, g := range groups {
 		old, v := sums[g], vals[i]
 		sum := old + v
@@ -131,21 +134,6 @@ func addInts(sums []int64, groups []uint32, vals []int64) int {
 		}
 	}
 	return len(groups)
-}
-
-// addAllInts is like addInts, but for a single sum, which it keeps in a register.
-func addAllInts(s *int64, vals []int64) int {
-	old := *s
-	for i, v := range vals {
-		sum := old + v
-		if (old^sum)&(v^sum) < 0 {
-			*s = sum
-			return i
-		}
-		old = sum
-	}
-	*s = old
-	return len(vals)
 }
 
 func (s *exactSums) addDecimals(groups []uint32, a arrow.Array, valid vec.Validity) {
@@ -209,8 +197,18 @@ func (s *exactSums) State() ([]arrow.Array, error) {
 	if s.over {
 		return nil, errSum
 	}
-	sums := eachGroup(s.mem, s.sum, s.groups, func(g int) (decimal128.Num, bool) { return s.num(g), s.has(g) })
-	return append([]arrow.Array{sums}, s.state()...), nil
+	return append([]arrow.Array{s.decimals(s.sum)}, s.state()...), nil
+}
+
+// decimals returns the sums as a column of the given DECIMAL type.
+func (s *exactSums) decimals(t types.Type) arrow.Array {
+	b := vec.NewUnclearedBuilder[decimal128.Num](s.mem, t.Arrow(), s.groups)
+	sums := b.Values
+	for g := range sums {
+		sums[g] = s.num(g)
+	}
+	s.markEmptyGroups(&b.Nulls)
+	return b.Finish()
 }
 
 // Result implements Accumulator.

@@ -4,7 +4,6 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
-	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
@@ -42,13 +41,14 @@ func (t *valueTally) add(groups []uint32, valid vec.Validity) {
 	if t.empty == 0 {
 		return
 	}
-	had, none := t.had.V, valid.None()
+	had, none, added := t.had.V, valid.None(), uint64(0)
 	for i, g := range groups {
-		if had[g>>6]>>(g&63)&1 == 0 && (none || valid.Valid(i)) {
-			had[g>>6] |= 1 << (g & 63)
-			t.empty--
+		if none || valid.Valid(i) {
+			word := had[g>>6]
+			had[g>>6], added = word|1<<(g&63), added+^word>>(g&63)&1
 		}
 	}
+	t.empty -= int(added)
 }
 
 // countRows adds the number of non-NULL rows in each group to the given counts.
@@ -71,9 +71,10 @@ func (t *valueTally) merge(groups []uint32, valid vec.Validity, counts arrow.Arr
 		t.add(groups, valid)
 		return
 	}
+	total, none := t.counts.V, valid.None()
 	for i, n := range vec.Values[int64](counts) {
-		if valid.Valid(i) {
-			t.counts.V[groups[i]] += n
+		if none || valid.Valid(i) {
+			total[groups[i]] += n
 		}
 	}
 }
@@ -86,14 +87,24 @@ func (t *valueTally) has(g int) bool {
 	return t.empty == 0 || t.had.V[g>>6]>>(g&63)&1 == 1
 }
 
+// markEmptyGroups sets the groups without a value to NULL.
+func (t *valueTally) markEmptyGroups(nulls *vec.Nulls) {
+	if !t.counted && t.empty == 0 {
+		return
+	}
+	for g := range t.groups {
+		if !t.has(g) {
+			nulls.Set(g)
+		}
+	}
+}
+
 // state returns the column of counts, or nil if values are not counted.
 func (t *valueTally) state() []arrow.Array {
 	if !t.counted {
 		return nil
 	}
-	return []arrow.Array{
-		eachGroup(t.mem, types.INT, t.groups, func(g int) (int64, bool) { return t.counts.V[g], true }),
-	}
+	return []arrow.Array{integerColumn(t.mem, t.counts.V)}
 }
 
 // checkSums returns an error unless the state consists of sum columns of the given types, followed

@@ -11,6 +11,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
 	"github.com/rainsql/rainsql/internal/errkind"
+	"github.com/rainsql/rainsql/internal/simd"
 )
 
 func boolAsInt(v Vector) func(i int) int64 {
@@ -112,11 +113,11 @@ func intsAsDecimals(c *kernelCall) (arrow.Array, error) {
 func widenKernel(from types.Type, read argumentReader[int64]) kernel {
 	switch from.Kind {
 	case types.Int8:
-		return widenAll[int8, int64]
+		return widenIntegers[int8]
 	case types.Int16:
-		return widenAll[int16, int64]
+		return widenIntegers[int16]
 	case types.Int32:
-		return widenAll[int32, int64]
+		return widenIntegers[int32]
 	}
 	return unaryKernel(read, intOut, func(x int64) int64 { return x })
 }
@@ -126,23 +127,29 @@ func widenKernel(from types.Type, read argumentReader[int64]) kernel {
 func floatKernelOf(from types.Type) kernel {
 	switch from.Kind {
 	case types.Int8:
-		return widenAll[int8, float64]
+		return integersAsFloats[int8]
 	case types.Int16:
-		return widenAll[int16, float64]
+		return integersAsFloats[int16]
 	case types.Int32:
-		return widenAll[int32, float64]
+		return integersAsFloats[int32]
 	case types.Int64:
-		return widenAll[int64, float64]
+		return integersAsFloats[int64]
 	}
 	return unaryKernel(boolAsInt, floatOut, func(x int64) float64 { return float64(x) })
 }
 
-// widenAll is the kernel for numeric casts that cannot fail.
-func widenAll[T int8 | int16 | int32 | int64, R int64 | float64](c *kernelCall) (arrow.Array, error) {
-	b := vec.NewFixedBuilder[R](c.mem, c.t.Arrow(), c.n)
+func widenIntegers[T int8 | int16 | int32](c *kernelCall) (arrow.Array, error) {
+	b := vec.NewUnclearedBuilder[int64](c.mem, c.t.Arrow(), c.n)
+	c.nullsOf(&b.Nulls)
+	simd.Widen(b.Values, vec.Values[T](c.args[0].Arr))
+	return b.Finish(), nil
+}
+
+func integersAsFloats[T int8 | int16 | int32 | int64](c *kernelCall) (arrow.Array, error) {
+	b := vec.NewFixedBuilder[float64](c.mem, c.t.Arrow(), c.n)
 	c.nullsOf(&b.Nulls)
 	for i, x := range vec.Values[T](c.args[0].Arr) {
-		b.Values[i] = R(x)
+		b.Values[i] = float64(x)
 	}
 	return b.Finish(), nil
 }

@@ -21,7 +21,6 @@ var errTooLong = fmt.Errorf("the string would be longer than %d MB", maxText>>20
 
 func textFunctions() []*Entry {
 	count := unaryKernel(textIn, intOut, countRunes)
-	size := unaryKernel(bytesIn, intOut, func(s []byte) int64 { return int64(len(s)) })
 	sub2 := binaryKernel(textIn, intIn, textOut, func(s string, from int64) string { return substr(s, from, 1<<62) })
 	sub3 := ternaryKernel(textIn, intIn, intIn, textOut, substr)
 	position := binaryKernel(textIn, textIn, intOut, func(s, what string) int64 {
@@ -34,10 +33,10 @@ func textFunctions() []*Entry {
 		newEntry("length", "length of a string in characters, of a BYTES value in bytes, or of a list in "+
 			"elements", "length('Köln')",
 			"4").alias("len", "char_length", "character_length", "array_length").
-			addOverload("STRING -> INT", count).addOverload("BYTES -> INT", size).
+			addOverload("STRING -> INT", count).addOverload("BYTES -> INT", byteLengths).
 			addOverload("LIST<T> -> INT", listLength),
 		newEntry("strlen", "length of a string in UTF-8 bytes", "strlen('Köln')", "5").alias("octet_length",
-			"byte_length").addOverload("STRING -> INT", size).addOverload("BYTES -> INT", size),
+			"byte_length").addOverload("STRING -> INT", byteLengths).addOverload("BYTES -> INT", byteLengths),
 		newEntry("lower", "converts a string to lowercase", "lower('ÄBC')", "äbc").alias("lcase").
 			addOverload("STRING -> STRING", appendText(1, lower)).setNoLonger(),
 		newEntry("upper", "converts a string to uppercase", "upper('äbc')", "ÄBC").alias("ucase").
@@ -517,4 +516,15 @@ func joinWith(c *kernelCall, sep *Vector, args []Vector) (arrow.Array, error) {
 		}
 		return buf, nil
 	})
+}
+
+// byteLengths is the kernel of strlen. It reads only the headers of views.
+func byteLengths(c *kernelCall) (arrow.Array, error) {
+	r, mask := vec.Strings(c.args[0].Arr), c.args[0].Mask()
+	b := vec.NewUnclearedBuilder[int64](c.mem, c.t.Arrow(), c.n)
+	c.nullsOf(&b.Nulls)
+	for i := range b.Values {
+		b.Values[i] = int64(r.Len(i & mask))
+	}
+	return b.Finish(), nil
 }

@@ -3,6 +3,7 @@ package vec
 import (
 	"fmt"
 	"math"
+	"math/bits"
 	"sync"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -104,24 +105,39 @@ func takeBits(mem memory.Allocator, a arrow.Array, idx []int32) *memory.Buffer {
 // no NULLs.
 func takeValidity(mem memory.Allocator, a arrow.Array, idx []int32) (*memory.Buffer, int) {
 	v := ValidityOf(a)
-	b := NewNulls(mem, len(idx))
-	if v.None() {
-		if !hasNegative(idx) {
-			return nil, 0
-		}
-		for i, j := range idx {
-			if j < 0 {
-				b.Set(i)
+	if len(idx) == 0 || v.None() && !hasNegative(idx) {
+		return nil, 0
+	}
+	buf, valid := newBitmap(mem, len(idx), false), 0
+	if !v.all {
+		valid = gatherBits(buf.Bytes(), v.bits, v.off, idx)
+	}
+	if valid == len(idx) {
+		buf.Release()
+		return nil, 0
+	}
+	return buf, len(idx) - valid
+}
+
+// gatherBits sets bit i of dst to bit off+idx[i] of src, or to 0 if idx[i] is -1. A nil src stands
+// for all ones. It returns the number of ones, and does not branch on the bits or the indexes.
+func gatherBits(dst, src []byte, off int, idx []int32) (ones int) {
+	for at := 0; at < len(idx); at += 8 {
+		some, b := idx[at:min(at+8, len(idx))], uint32(0)
+		if src == nil {
+			for i, j := range some {
+				b |= uint32(^j) >> 31 << (i & 7)
+			}
+		} else {
+			for i, j := range some {
+				from := off + int(j&^(j>>31))
+				b |= uint32(src[from>>3]) >> (from & 7) & (uint32(^j) >> 31) << (i & 7)
 			}
 		}
-		return b.take()
+		dst[at>>3] = byte(b)
+		ones += bits.OnesCount32(b)
 	}
-	for i, j := range idx {
-		if j < 0 || v.Null(int(j)) {
-			b.Set(i)
-		}
-	}
-	return b.take()
+	return ones
 }
 
 func hasNegative(idx []int32) bool {
