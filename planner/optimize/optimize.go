@@ -37,6 +37,8 @@ func Rules() []Rule {
 		{"top-k", topK},
 		{"prune-columns", pruneColumns},
 		{"nested-fields", nestedFields},
+		{"dependent-keys", dependentKeys},
+		{"shifted-sums", shiftedSums},
 		{"common-expressions", commonExpressions},
 		{"merge-projects", mergeProjects},
 		{"group-values", groupValues},
