@@ -80,11 +80,21 @@ func (s *Source) Close() error {
 	return s.in.Close()
 }
 
+// Planning and scanning read the metadata of each column chunk several times. It stays decoded
+// unless the file has so few row groups that this saves little, and up to a size of about 1 MB.
+const (
+	minDecodedGroups = 8
+	maxDecodedChunks = 4096
+)
+
 // listGroups validates the row groups against the schema and the file size, and records their byte
 // ranges.
 func (s *Source) listGroups(f *meta.File) error {
 	first := int64(0)
 	for i, g := range f.Groups {
+		if len(f.Groups) >= minDecodedGroups && (i+1)*len(s.leaves) <= maxDecodedChunks {
+			g.KeepDecoded(len(s.leaves))
+		}
 		own := group{Group: g, first: first, offset: math.MaxInt64}
 		end, columns := int64(0), 0
 		err := g.Chunks(func(k int, c *meta.Chunk) error {

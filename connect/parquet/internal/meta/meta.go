@@ -123,6 +123,8 @@ type File struct {
 type Group struct {
 	Rows    int64
 	Columns []byte // the Thrift-encoded list of column chunks
+
+	decoded []Chunk // nil unless KeepDecoded was called
 }
 
 // A Chunk is the metadata of one column in a row group.

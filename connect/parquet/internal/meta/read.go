@@ -79,9 +79,33 @@ func readGroup(r *thrift.Reader, t thrift.Type) Group {
 	return g
 }
 
-// Chunks calls f for each column chunk of the group, in the order of the schema's leaves. The Chunk
-// is reused between calls.
+// KeepDecoded decodes the given number of column chunks once, for all later calls to Chunks. It has
+// no effect if the metadata is damaged or has more chunks.
+func (g *Group) KeepDecoded(chunks int) {
+	all := make([]Chunk, 0, chunks)
+	err := g.Chunks(func(_ int, c *Chunk) error {
+		if len(all) == chunks {
+			return errors.New("too many column chunks")
+		}
+		all = append(all, *c)
+		return nil
+	})
+	if err == nil {
+		g.decoded = all
+	}
+}
+
+// Chunks calls f for each column chunk of the group, in the order of the schema's leaves. The
+// function must neither modify nor retain the Chunk.
 func (g Group) Chunks(f func(i int, c *Chunk) error) error {
+	if g.decoded != nil {
+		for i := range g.decoded {
+			if err := f(i, &g.decoded[i]); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
 	r := thrift.NewReader(g.Columns)
 	i := 0
 	var c Chunk

@@ -78,6 +78,10 @@ func (r *Reader) uvarint() uint64 {
 	if r.err != nil {
 		return 0
 	}
+	if r.pos < len(r.b) && r.b[r.pos] < 0x80 {
+		r.pos++
+		return uint64(r.b[r.pos-1])
+	}
 	v, n := binary.Uvarint(r.b[r.pos:])
 	switch {
 	case n == 0:
@@ -230,10 +234,27 @@ func (r *Reader) Skip(t Type) {
 	case Map:
 		r.skipMap()
 	case Struct:
-		r.Fields(t, func(_ int16, t Type) { r.Skip(t) })
+		r.skipStruct()
 	default:
 		r.mismatch(t, "a known type")
 	}
+}
+
+func (r *Reader) skipStruct() {
+	if !r.enter() {
+		return
+	}
+	for h := r.byte(); Type(h&15) != Stop; h = r.byte() {
+		if h>>4 == 0 {
+			r.uvarint() // the field ID
+		}
+		if t := Type(h & 15); t >= I16 && t <= I64 {
+			r.uvarint()
+		} else {
+			r.Skip(t)
+		}
+	}
+	r.depth--
 }
 
 // skipElement is like Skip, but for a list or map element, where a boolean takes one byte.
