@@ -60,6 +60,6 @@ func (t *Table) findHashed(hashes []uint64, out []int32) {
 // not be released.
 func (t *Table) View() *Table {
 	view := *t
-	view.lookupBuffers, view.codes = lookupBuffers{}, codeGroups{}
+	view.lookupBuffers, view.codes, view.runs = lookupBuffers{}, codeGroups{}, keyRuns{}
 	return &view
 }

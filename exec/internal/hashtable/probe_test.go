@@ -1,6 +1,7 @@
 package hashtable
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"testing"
@@ -23,10 +24,14 @@ func TestLargeTable(t *testing.T) {
 		ids := make([]int, 1+rng.IntN(1<<rng.IntN(14)))
 		numbers := vec.NewFixedBuilder[int64](mem, types.INT.Arrow(), len(ids))
 		texts := vec.NewViewBuilder(mem, types.STRING.Arrow(), len(ids))
+		hasRuns := rng.IntN(2) == 0
 		for i := range ids {
 			ids[i] = rng.IntN(1 << 20)
 			if i > 0 && rng.IntN(4) == 0 {
 				ids[i] = ids[max(0, i-1-rng.IntN(4*probeBlock))]
+			}
+			if i > 0 && hasRuns && rng.IntN(3) > 0 {
+				ids[i] = ids[i-1]
 			}
 			numbers.Values[i] = int64(ids[i] % 7)
 			texts.AppendString(fmt.Sprintf("%0*d", ids[i]%3*10, ids[i]/7))
@@ -48,6 +53,35 @@ func TestLargeTable(t *testing.T) {
 			if added[i] != g || g < before && found[i] != g || g >= before && found[i] != NotFound {
 				t.Fatalf("key %d was found as %d and added as %d, want %d of %d", id, found[i], added[i], g, before)
 			}
+		}
+	}
+}
+
+// TestKeysOfRuns checks that keys are restored from the first row of their run, and that NULL is
+// not part of a run of zeros, which have the same words.
+func TestKeysOfRuns(t *testing.T) {
+	const rows, runLength = 3 * wordRows, 6
+	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
+	defer mem.AssertSize(t, 0)
+	table := New(mem, []arrow.DataType{types.FLOAT.Arrow(), types.INT.Arrow()})
+	defer table.Release()
+	floats := vec.NewFixedBuilder[float64](mem, types.FLOAT.Arrow(), rows)
+	zeros := vec.NewFixedBuilder[int64](mem, types.INT.Arrow(), rows)
+	for i := range rows {
+		if floats.Values[i] = float64(i / runLength / 2); i/runLength%2 == 1 {
+			zeros.Set(i)
+		}
+	}
+	keys, groups := []arrow.Array{floats.Finish(), zeros.Finish()}, make([]uint32, rows)
+	defer vec.ReleaseAll(keys)
+	if err := errors.Join(table.Insert(keys, rows, groups), table.PrepareKeys()); err != nil {
+		t.Fatal(err)
+	}
+	got := table.Keys(0, table.Len())
+	defer vec.ReleaseAll(got)
+	for i, g := range groups {
+		if int(g) != i/runLength || vec.Values[float64](got[0])[g] != float64(g/2) || got[1].IsNull(int(g)) != (g%2 == 1) {
+			t.Fatalf("row %d is in group %d, or that group has the wrong key", i, g)
 		}
 	}
 }

@@ -33,6 +33,7 @@ type Table struct {
 
 	lookupBuffers
 	codes codeGroups
+	runs  keyRuns
 	fresh []int32 // rows of the current batch that created a group
 }
 
@@ -129,7 +130,7 @@ func (t *Table) groupRows(keys []arrow.Array, n int, out []uint32) error {
 		t.reserve(n)
 		for from := 0; from < n; {
 			to := t.writeWords(from, n)
-			if err := t.findOrAddHashed(from, hashes[from:to], out[from:to]); err != nil {
+			if err := t.findOrAddRuns(from, hashes[from:to], out[from:to]); err != nil {
 				return err
 			}
 			from = to
