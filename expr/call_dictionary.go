@@ -157,9 +157,12 @@ func pickCodes(d *array.Dictionary, mask []bool, out []int32) (found int) {
 	codes, valid := vec.Codes(d), vec.ValidityOf(d)
 	if valid.None() {
 		for i, code := range codes {
-			if out[found] = int32(i); mask[code] {
-				found++
+			step := 0 // computing the step avoids an unpredictable branch
+			if mask[code] {
+				step = 1
 			}
+			out[found] = int32(i)
+			found += step
 		}
 		return found
 	}

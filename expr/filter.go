@@ -90,14 +90,14 @@ func dropNulls(dst, found []int32, valid vec.Validity, sel []int32) []int32 {
 	if valid.None() {
 		return dst[:len(dst)+len(found)]
 	}
+	n := 0
 	for _, p := range found {
 		r := p
 		if sel != nil {
 			r = sel[p]
 		}
-		if valid.Valid(int(r)) {
-			dst = append(dst, p) // safe in place: writes never overtake reads
-		}
+		found[n] = p // safe in place: writes never overtake reads
+		n += int(valid.Bit(int(r)))
 	}
-	return dst
+	return dst[:len(dst)+n]
 }

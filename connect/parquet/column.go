@@ -89,14 +89,15 @@ func (v *validity) add(rows int, mask []uint8, valid int) {
 
 // setBits copies a mask of zeros and ones to a bitmap, starting at the given bit.
 func setBits(bitmap []byte, at int, mask []uint8) {
-	for len(mask) > 0 {
-		if at&7 == 0 && len(mask) >= 8 {
-			bitmap[at>>3] = encoding.PackMask(mask)
-			at, mask = at+8, mask[8:]
-		} else {
-			bitutil.SetBitTo(bitmap, at, mask[0] != 0)
-			at, mask = at+1, mask[1:]
-		}
+	for ; at&7 != 0 && len(mask) > 0; at, mask = at+1, mask[1:] {
+		bitutil.SetBitTo(bitmap, at, mask[0] != 0)
+	}
+	whole := bitmap[at>>3:][:len(mask)/8]
+	for i := range whole {
+		whole[i] = encoding.PackMask(mask[8*i : 8*i+8])
+	}
+	for i := 8 * len(whole); i < len(mask); i++ {
+		bitutil.SetBitTo(bitmap, at+i, mask[i] != 0)
 	}
 }
 
@@ -127,9 +128,23 @@ func (v *validity) release() {
 // spreadValues moves the values that are packed at the front of vals to the positions that are set
 // in the mask. The other positions keep arbitrary values.
 func spreadValues[T any](vals []T, mask []uint8, valid int) {
-	j := valid - 1
-	for i := len(mask) - 1; i > j && j >= 0; i-- {
-		vals[i] = vals[j] // copying for NULLs too avoids an unpredictable branch
+	// Copying a value for NULLs too avoids an unpredictable branch.
+	i, j := len(mask)-1, valid-1
+	for ; i > j && j >= 7; i -= 8 {
+		m, to, from := (*[8]uint8)(mask[i-7:]), (*[8]T)(vals[i-7:]), (*[8]T)(vals[j-7:])
+		k := uint8(7)
+		to[7], k = from[k&7], k-m[7]
+		to[6], k = from[k&7], k-m[6]
+		to[5], k = from[k&7], k-m[5]
+		to[4], k = from[k&7], k-m[4]
+		to[3], k = from[k&7], k-m[3]
+		to[2], k = from[k&7], k-m[2]
+		to[1], k = from[k&7], k-m[1]
+		to[0], k = from[k&7], k-m[0]
+		j -= int(7 - k)
+	}
+	for ; i > j && j >= 0; i-- {
+		vals[i] = vals[j]
 		j -= int(mask[i])
 	}
 }

@@ -114,9 +114,7 @@ func (s *exactSums) addInts(groups []uint32, vals []int64, valid vec.Validity) {
 		return
 	}
 	for i, g := range groups {
-		if valid.Valid(i) {
-			s.add(g, vals[i])
-		}
+		s.add(g, vals[i]&-int64(valid.Bit(i)))
 	}
 }
 
@@ -148,11 +146,29 @@ func (s *exactSums) addDecimals(groups []uint32, a arrow.Array, valid vec.Validi
 		}
 		return
 	}
-	for i, g := range groups {
-		if valid.Valid(i) {
-			s.addDecimal(g, vals[i])
+	for from := 0; from < len(groups); {
+		at := addSmallOrNull(s.low.V, groups, vals, valid, from)
+		if at < len(groups) {
+			s.addDecimal(groups[at], vals[at])
 		}
+		from = at + 1
 	}
+}
+
+// addSmallOrNull is like addSmall, but starts at the given index and treats NULL as 0. It never
+// stops at a NULL.
+func addSmallOrNull(sums []int64, groups []uint32, vals []decimal128.Num, valid vec.Validity, from int) int {
+	vals = vals[:len(groups)]
+	for i := from; i < len(groups); i++ {
+		mask := -int64(valid.Bit(i))
+		v, old := int64(vals[i].LowBits())&mask, sums[groups[i]]
+		sum := old + v
+		if (old^sum)&(v^sum) < 0 || vals[i].HighBits()&mask != v>>63 {
+			return i
+		}
+		sums[groups[i]] = sum
+	}
+	return len(groups)
 }
 
 // addSmall adds vals to the sums until a value or sum does not fit in 64 bits. It returns the index

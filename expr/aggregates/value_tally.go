@@ -41,12 +41,10 @@ func (t *valueTally) add(groups []uint32, valid vec.Validity) {
 	if t.empty == 0 {
 		return
 	}
-	had, none, added := t.had.V, valid.None(), uint64(0)
+	had, added := t.had.V, uint64(0)
 	for i, g := range groups {
-		if none || valid.Valid(i) {
-			word := had[g>>6]
-			had[g>>6], added = word|1<<(g&63), added+^word>>(g&63)&1
-		}
+		word, bit := had[g>>6], valid.Bit(i)
+		had[g>>6], added = word|bit<<(g&63), added+^word>>(g&63)&bit
 	}
 	t.empty -= int(added)
 }
@@ -58,10 +56,14 @@ func countRows(counts []int64, groups []uint32, valid vec.Validity) {
 		counts[groups[0]] += int64(len(groups))
 		return
 	}
-	for i, g := range groups {
-		if none || valid.Valid(i) {
+	if none {
+		for _, g := range groups {
 			counts[g]++
 		}
+		return
+	}
+	for i, g := range groups {
+		counts[g] += int64(valid.Bit(i))
 	}
 }
 

@@ -122,7 +122,21 @@ func takeValidity(mem memory.Allocator, a arrow.Array, idx []int32) (*memory.Buf
 // gatherBits sets bit i of dst to bit off+idx[i] of src, or to 0 if idx[i] is -1. A nil src stands
 // for all ones. It returns the number of ones, and does not branch on the bits or the indexes.
 func gatherBits(dst, src []byte, off int, idx []int32) (ones int) {
-	for at := 0; at < len(idx); at += 8 {
+	at := 0
+	if src != nil && !hasNegative(idx) {
+		bit := func(j int32) uint32 {
+			from := uint(off + int(j))
+			return uint32(src[from>>3]) >> (from & 7) & 1
+		}
+		for ; at+8 <= len(idx); at += 8 {
+			j := (*[8]int32)(idx[at:])
+			b := bit(j[0]) | bit(j[1])<<1 | bit(j[2])<<2 | bit(j[3])<<3 |
+				bit(j[4])<<4 | bit(j[5])<<5 | bit(j[6])<<6 | bit(j[7])<<7
+			dst[at>>3] = byte(b)
+			ones += bits.OnesCount32(b)
+		}
+	}
+	for ; at < len(idx); at += 8 {
 		some, b := idx[at:min(at+8, len(idx))], uint32(0)
 		if src == nil {
 			for i, j := range some {

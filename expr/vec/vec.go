@@ -95,6 +95,19 @@ func (v Validity) Null(i int) bool {
 // Valid reports whether row i is not NULL.
 func (v Validity) Valid(i int) bool { return !v.Null(i) }
 
+// Bit returns 1 if row i is not NULL and 0 otherwise. It lets a loop handle NULLs with arithmetic
+// instead of a branch, which the CPU cannot predict.
+func (v *Validity) Bit(i int) uint64 {
+	if v.bits == nil {
+		if v.all {
+			return 0
+		}
+		return 1
+	}
+	i += v.off
+	return uint64(v.bits[i>>3]) >> (i & 7) & 1
+}
+
 // Bools reads the values of a BOOL column. It borrows the array.
 type Bools struct {
 	bits []byte
