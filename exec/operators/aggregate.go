@@ -34,7 +34,8 @@ type Aggregate struct {
 	frozen  int64                // bytes held when the table stopped accepting new groups
 	level   int                  // recursion depth of spilling
 	rows    int                  // partial step: rows seen since the last flush
-	passes  bool                 // partial step: pass rows through ungrouped, because most keys are unique
+	passed  int                  // partial step: rows still to pass through ungrouped, because most keys are unique
+	isTried bool                 // partial step: the first trialRows rows have been seen
 	// The operator only counts rows, so a batch's row count may exceed what would fit in memory.
 	counts bool
 }
@@ -107,7 +108,7 @@ func (a *Aggregate) Push(ctx context.Context, _ int, b *op.Batch, out op.Output)
 		return op.Enough, err
 	}
 	a.groups = vec.Scratch(a.groups, b.Len())
-	if a.passes {
+	if a.passed > 0 {
 		return a.emitRowsAsGroups(ctx, b, keys, out)
 	}
 	if a.evicted != nil {
@@ -125,14 +126,7 @@ func (a *Aggregate) Push(ctx context.Context, _ int, b *op.Batch, out op.Output)
 		return op.Enough, b.Locate(err)
 	}
 	if a.spec.Mode == dag.Partial {
-		a.rows += b.Len()
-		if a.table.Len() >= maxPartialGroups ||
-			rowstore.AccountAndCheckSpill(a.env, a.account, a.groupBytes()+a.scratchBytes()) {
-			a.passes = a.table.Len() > a.rows/4*3
-			a.rows = 0
-			return op.More, a.flush(ctx, out)
-		}
-		return op.More, nil
+		return op.More, a.flushIfDue(ctx, b.Len(), out)
 	}
 	return op.More, a.spillIfShort()
 }
@@ -301,6 +295,9 @@ func (a *Aggregate) flush(ctx context.Context, out op.Output) error {
 	if err := a.table.PrepareKeys(); err != nil {
 		return err
 	}
+	if a.spec.Mode != dag.Partial {
+		a.table.ReleaseSlots()
+	}
 	values, err := a.aggregateColumns()
 	if err != nil {
 		return err
@@ -311,18 +308,13 @@ func (a *Aggregate) flush(ctx context.Context, out op.Output) error {
 	} else {
 		defer a.table.Release()
 	}
-	for _, c := range a.calls {
-		c.acc.Release()
-		if c.acc, err = expr.NewAccumulator(c.call, a.env.Alloc); err != nil {
-			return err
-		}
-	}
 	return a.emitInBatches(ctx, n, out, func(from, to int) []arrow.Array {
 		return append(a.table.Keys(from, to), slicesOf(values, from, to)...)
 	})
 }
 
-// aggregateColumns returns the states or results of the aggregates for all groups.
+// aggregateColumns returns the states or results of the aggregates for all groups. It resets each
+// accumulator as soon as it has been read, which lowers the peak memory usage.
 func (a *Aggregate) aggregateColumns() (cols []arrow.Array, err error) {
 	for _, c := range a.calls {
 		var more []arrow.Array
@@ -334,11 +326,14 @@ func (a *Aggregate) aggregateColumns() (cols []arrow.Array, err error) {
 				more = []arrow.Array{v}
 			}
 		}
+		if cols = append(cols, more...); err == nil {
+			c.acc.Release()
+			c.acc, err = expr.NewAccumulator(c.call, a.env.Alloc)
+		}
 		if err != nil {
 			vec.ReleaseAll(cols)
 			return nil, err
 		}
-		cols = append(cols, more...)
 	}
 	return cols, nil
 }

@@ -270,6 +270,10 @@ func (t *Table) Release() {
 	t.rows.release()
 }
 
+// ReleaseSlots frees the memory that only lookups need. Afterward, the keys can still be read, but
+// the table must be reset or released before the next lookup.
+func (t *Table) ReleaseSlots() { t.slots.Release(t.mem) }
+
 // Reset removes all groups but keeps memory for reuse.
 func (t *Table) Reset() {
 	clear(t.slots.V)
