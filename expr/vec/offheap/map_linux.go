@@ -16,7 +16,11 @@ func pages(size int) int { return (size + page - 1) &^ (page - 1) }
 
 // mapMemory returns a new anonymous mapping, or nil if mmap fails.
 func mapMemory(size int) []byte {
-	b, err := unix.Mmap(-1, 0, pages(size), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
+	flags := unix.MAP_ANON | unix.MAP_PRIVATE
+	if size < largePages { // committing all pages in one call is much cheaper than a fault for each
+		flags |= unix.MAP_POPULATE
+	}
+	b, err := unix.Mmap(-1, 0, pages(size), unix.PROT_READ|unix.PROT_WRITE, flags)
 	if err != nil {
 		return nil
 	}
