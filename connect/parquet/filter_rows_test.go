@@ -82,7 +82,8 @@ func TestOmittedRows(t *testing.T) {
 	const rows, invalid = 1000, 613
 	mem := checked(t)
 	ones := vec.NewFixedBuilder[int64](mem, types.INT.Arrow(), rows)
-	tens, texts := vec.NewViewBuilder(mem, types.STRING.Arrow(), rows), vec.NewViewBuilder(mem, types.STRING.Arrow(), rows)
+	tens := vec.NewViewBuilder(mem, types.STRING.Arrow(), rows)
+	texts := vec.NewViewBuilder(mem, types.STRING.Arrow(), rows)
 	for i := range rows {
 		ones.Values[i] = int64(i % 10)
 		tens.AppendString(fmt.Sprintf("row %d has <%d> tens", i, i/10%10))
@@ -94,7 +95,9 @@ func TestOmittedRows(t *testing.T) {
 	}
 	cols := []arrow.Array{ones.Finish(), tens.Finish(), texts.Finish()}
 	defer vec.ReleaseAll(cols)
-	schema := types.Schema{{Name: "a", Type: types.INT}, {Name: "b", Type: types.STRING}, {Name: "c", Type: types.STRING}}
+	schema := types.Schema{
+		{Name: "a", Type: types.INT}, {Name: "b", Type: types.STRING}, {Name: "c", Type: types.STRING},
+	}
 	src := open(t, writeTable(t, schema, cols, rows, 0), connect.Options{})
 	scan := connect.Scan{
 		Columns: []connect.Column{

@@ -51,7 +51,8 @@ func TestNullMasks(t *testing.T) {
 			setBits(bitmap, at, mask)
 			spreadValues(vals, mask, valid)
 			for i, m := range mask {
-				if bitutil.BitIsSet(bitmap, at+i) != (m == 1) || m == 1 && int(vals[i]) != bytes.Count(mask[:i], []byte{1}) {
+				if bitutil.BitIsSet(bitmap, at+i) != (m == 1) ||
+					m == 1 && int(vals[i]) != bytes.Count(mask[:i], []byte{1}) {
 					t.Fatalf("row %d of %v has the wrong bit, or value %d", i, mask, vals[i])
 				}
 			}

@@ -80,7 +80,8 @@ func TestKeysOfRuns(t *testing.T) {
 	got := table.Keys(0, table.Len())
 	defer vec.ReleaseAll(got)
 	for i, g := range groups {
-		if int(g) != i/runLength || vec.Values[float64](got[0])[g] != float64(g/2) || got[1].IsNull(int(g)) != (g%2 == 1) {
+		if int(g) != i/runLength || vec.Values[float64](got[0])[g] != float64(g/2) ||
+			got[1].IsNull(int(g)) != (g%2 == 1) {
 			t.Fatalf("row %d is in group %d, or that group has the wrong key", i, g)
 		}
 	}
