@@ -3,6 +3,7 @@ package parquet
 import (
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"math/rand/v2"
 	"os"
@@ -17,6 +18,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 	"github.com/rainsql/rainsql/connect/parquet/internal/encoding"
+	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
 )
@@ -144,6 +146,33 @@ func TestPlainValuesUTF8(t *testing.T) {
 		}
 		if got := arePlainValuesUTF8(data, spans, 0); got != want {
 			t.Fatalf("%q: got %v", data, got)
+		}
+	}
+}
+
+// TestValueMissingFromDictionary looks up values in a chunk whose writer has fallen back from
+// dictionary encoding to plain encoding.
+func TestValueMissingFromDictionary(t *testing.T) {
+	elems := []meta.Element{value("id", meta.Required, meta.Int32, meta.None)}
+	dictionary := plainInt32s(10, 30)
+	header := meta.AppendPage(nil, meta.Page{
+		Type: meta.DictionaryPage, Values: 2, Compressed: 8, Uncompressed: 8,
+		CRC: crc32.ChecksumIEEE([]byte(dictionary)),
+	})
+	pages := string(header) + dictionary +
+		pageV1(4, meta.RLEDictionary, "\x01\x04\x00\x04\x01") + pageV1(2, meta.Plain, plainInt32s(20, 30))
+	src := open(t, assembleFile(1, elems, nil, assembledGroup{6, []assembledChunk{{values: 6, pages: pages}}}),
+		connect.Options{})
+	mem := checkedFor(t, src)
+	for id, want := range map[int64]string{
+		20: "[[20] [30]] [5 6]",
+		30: "[[10] [10] [30] [30] [20] [30]] [1 2 3 4 5 6]",
+	} {
+		got, err := conntest.Scan(src, 0, connect.Scan{
+			Columns: conntest.Columns(src), Where: []connect.Condition{{Op: connect.Equal, Value: id}}, Alloc: mem,
+		})
+		if err != nil || fmt.Sprint(got.Rows, got.Lines) != want {
+			t.Errorf("id = %d: %v at %v, %v, want %s", id, got.Rows, got.Lines, err, want)
 		}
 	}
 }

@@ -26,6 +26,8 @@ type groupReader struct {
 	cols   []storedColumn
 	filter []int  // indexes in cols of the columns with conditions, which are read first
 	keep   []bool // scratch space for readFilter
+
+	dictionary *dictionaryFilter // nil if no further pages can be skipped
 }
 
 // storedColumn is a column of the row group.
@@ -90,6 +92,7 @@ func (r *reader) newGroup(g *group) (*groupReader, error) {
 	slices.SortStableFunc(gr.filter, func(a, b int) int {
 		return boolToInt(isText(gr.cols[a].typ)) - boolToInt(isText(gr.cols[b].typ))
 	})
+	gr.dictionary = gr.newDictionaryFilter()
 	if len(gr.cols) == 1 {
 		gr.filter = nil // filtering is pointless, since there are no other columns to skip
 	}
@@ -127,6 +130,9 @@ func (gr *groupReader) prefetch(chunks map[*leaf]*chunk) error {
 func (gr *groupReader) batch() (*connect.Batch, error) {
 	if len(gr.cols) == 0 {
 		return gr.count(), nil
+	}
+	if skipped, err := gr.skipExcludedPage(); skipped || err != nil {
+		return nil, err
 	}
 	n := int(min(int64(gr.rows), gr.left))
 	first := gr.g.first + gr.g.Rows - gr.left
