@@ -170,9 +170,3 @@ func replaceJoinInput(n, old, replacement logical.Node) logical.Node {
 	out.Out = nil
 	return &out
 }
-
-// hasOneRepresentation reports whether equal values of a type are indistinguishable.
-func hasOneRepresentation(t types.Type) bool {
-	return t.IsInt() || t.HasClock() || t.Kind == types.Date || t.Kind == types.String || t.Kind == types.Bool ||
-		t.Kind == types.Decimal
-}

@@ -25,7 +25,7 @@ type Rule struct {
 // after an upgrade.
 var boundedRules = []string{
 	"outer-to-inner", "constant-keys", "filter-shared", "delay-outer-joins", "offset-keys", "case-to-filter",
-	"roll-up", "aggregate-early",
+	"dependent-keys", "shifted-sums", "roll-up", "aggregate-early",
 }
 
 // DisabledForStreams returns the given set of disabled rules, plus those that apply only to bounded
@@ -63,6 +63,8 @@ func Rules() []Rule {
 		{"prune-columns", pruneColumns},
 		{"nested-fields", nestedFields},
 		{"case-to-filter", caseToFilter},
+		{"dependent-keys", dependentKeys},
+		{"shifted-sums", shiftedSums},
 		{"roll-up", rollUp},
 		{"aggregate-early", aggregateEarly},
 		{"common-expressions", commonExpressions},

@@ -96,6 +96,9 @@ func TestPlans(t *testing.T) {
 				off[word] = true
 			}
 		}
+		if strings.Contains(src, " FOLLOW") {
+			off = optimize.DisabledForStreams(off)
+		}
 		return logical.String(optimize.ApplyRules(t.Context(), plan, off, nil))
 	})
 }
