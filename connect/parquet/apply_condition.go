@@ -23,12 +23,7 @@ func applyCondition(a arrow.Array, c connect.Condition, matches []bool) {
 		}
 		return
 	}
-	if !valid.None() {
-		mask := bytesOfBools(matches)
-		for i := range mask {
-			mask[i] &= uint8(boolToInt(valid.Valid(i)))
-		}
-	}
+	valid.ClearNulls(matches)
 	if applyToNumbers(a, c, matches) {
 		return
 	}

@@ -46,7 +46,7 @@ func (b *Nulls) Merge(v Validity) {
 	if v.None() {
 		return
 	}
-	if b.buf == nil && !v.all && v.off&7 == 0 {
+	if b.buf == nil && v.off != allNull && v.off&7 == 0 {
 		b.buf = newBitmap(b.mem, b.n, true)
 		bits := b.buf.Bytes()
 		copy(bits, v.bits[v.off>>3:])

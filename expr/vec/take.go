@@ -109,7 +109,7 @@ func takeValidity(mem memory.Allocator, a arrow.Array, idx []int32) (*memory.Buf
 		return nil, 0
 	}
 	buf, valid := newBitmap(mem, len(idx), false), 0
-	if !v.all {
+	if v.off != allNull {
 		valid = gatherBits(buf.Bytes(), v.bits, v.off, idx)
 	}
 	if valid == len(idx) {

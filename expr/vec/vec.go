@@ -8,6 +8,7 @@
 package vec
 
 import (
+	"encoding/binary"
 	"unsafe"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -63,14 +64,17 @@ func Codes(d *array.Dictionary) []int32 {
 // Validity indicates which rows of an array are NULL. The zero value has no NULLs.
 type Validity struct {
 	bits []byte
-	off  int
-	all  bool // all rows are NULL, as in an array of type NULL
+	// off is the position of the first row in bits, or allNull. The struct has no further field,
+	// because the compiler would then copy it through memory for each call of Null.
+	off int
 }
+
+const allNull = -1 // all rows are NULL, as in an array of type NULL
 
 // ValidityOf returns the validity of an array. It borrows the array's bitmap.
 func ValidityOf(a arrow.Array) Validity {
 	if a.DataType().ID() == arrow.NULL {
-		return Validity{all: true}
+		return Validity{off: allNull}
 	}
 	d := a.Data()
 	if d.NullN() == 0 || d.Len() == 0 || d.Buffers()[0] == nil || d.Buffers()[0].Len() == 0 {
@@ -81,12 +85,12 @@ func ValidityOf(a arrow.Array) Validity {
 
 // None reports whether the array is known to have no NULLs. A false result does not imply that it
 // has any.
-func (v Validity) None() bool { return v.bits == nil && !v.all }
+func (v Validity) None() bool { return v.bits == nil && v.off != allNull }
 
 // Null reports whether row i is NULL.
 func (v Validity) Null(i int) bool {
 	if v.bits == nil {
-		return v.all
+		return v.off == allNull
 	}
 	i += v.off
 	return v.bits[i>>3]>>(i&7)&1 == 0
@@ -95,11 +99,32 @@ func (v Validity) Null(i int) bool {
 // Valid reports whether row i is not NULL.
 func (v Validity) Valid(i int) bool { return !v.Null(i) }
 
+// ClearNulls sets keep[i] to false for each NULL row.
+func (v Validity) ClearNulls(keep []bool) {
+	if v.None() {
+		return
+	}
+	done := 0
+	if v.off >= 0 && v.off&7 == 0 {
+		const lowBits = 0x0101010101010101
+		mask := unsafe.Slice((*uint8)(unsafe.Pointer(unsafe.SliceData(keep))), len(keep))
+		for i, b := range v.bits[v.off>>3:][:len(keep)/8] {
+			// Byte j keeps bit j of b, and the addition carries that bit to the top of the byte.
+			valid := (uint64(b)*lowBits&0x8040201008040201 + 0x7f*lowBits) >> 7 & lowBits
+			binary.LittleEndian.PutUint64(mask[8*i:], binary.LittleEndian.Uint64(mask[8*i:])&valid)
+		}
+		done = len(keep) &^ 7
+	}
+	for i := done; i < len(keep); i++ {
+		keep[i] = keep[i] && v.Valid(i)
+	}
+}
+
 // Bit returns 1 if row i is not NULL and 0 otherwise. It lets a loop handle NULLs with arithmetic
 // instead of a branch, which the CPU cannot predict.
 func (v *Validity) Bit(i int) uint64 {
 	if v.bits == nil {
-		if v.all {
+		if v.off == allNull {
 			return 0
 		}
 		return 1
@@ -186,7 +211,7 @@ func copyValidity(mem memory.Allocator, a arrow.Array) (*memory.Buffer, int) {
 	}
 	n := a.Len()
 	b := newBitmap(mem, n, false)
-	if v.all {
+	if v.off == allNull {
 		return b, n
 	}
 	bitutil.CopyBitmap(v.bits, v.off, n, b.Bytes(), 0)
