@@ -75,6 +75,7 @@ const (
 	groupCost   = 2.0 // finding and updating a group, apart from the keys
 	keyCost     = 1.0
 	textKeyCost = 3.0
+	stateCost   = 1.25 // a factor, because each task has its own state for a group
 	// maxEarlyCost is the share of the original cost below which the rule applies. The margin
 	// allows for errors in the estimates.
 	maxEarlyCost = 0.7
@@ -128,9 +129,7 @@ func cheapestEarlyInput(agg *logical.Aggregate, sizes *logical.Sizes) (best logi
 			continue
 		}
 		groups := sizes.Groups(n, by)
-		// States that come from different tasks or need an exchange cost about twice as much as
-		// rows.
-		cost := rows*groupingCost(by) + 2*above*groups/rows
+		cost := rows*groupingCost(by) + stateCost*above*groups/rows
 		if saving := maxEarlyCost*above - cost; saving > bestSaving && groups <= maxEarlyGroups {
 			best, keys, bestSaving = n, by, saving
 		}
