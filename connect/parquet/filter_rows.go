@@ -11,6 +11,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/parquet/internal/encoding"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/expr/vec/simd"
 )
 
 // minOmittedShare sets how selective the conditions must be. Rows are omitted only if at most
@@ -130,7 +131,7 @@ func applyContains(a arrow.Array, c connect.Condition, keep []bool) bool {
 		return false
 	}
 	texts, next := vec.Strings(a), 0
-	for row := range texts.RowsContaining([]byte(sought), len(keep)) {
+	for row := range texts.RowsContaining([]byte(sought), len(keep), simd.Index) {
 		clear(keep[next:row])
 		next = row + 1
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/connect/arrowipc/recast"
 	"github.com/rainsql/rainsql/connect/parquet/internal/encoding"
 	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
-	"github.com/rainsql/rainsql/internal/simd"
+	"github.com/rainsql/rainsql/expr/vec/simd"
 )
 
 // readCodes reads dictionary codes and checks that they are in range.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
-	"github.com/rainsql/rainsql/internal/simd"
+	"github.com/rainsql/rainsql/expr/vec/simd"
 )
 
 // A stateAccumulator keeps a value of type S for each group. The zero value of S is an empty group.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/expr/vec/simd"
 	"github.com/rainsql/rainsql/internal/errkind"
-	"github.com/rainsql/rainsql/internal/simd"
 )
 
 // exactSums sums INTs and DECIMALs in 128 bits. The sum of group g is high[g]·2⁶⁴ + low[g]. Nearly

@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/expr/vec/simd"
 	"github.com/rainsql/rainsql/internal/errkind"
-	"github.com/rainsql/rainsql/internal/simd"
 )
 
 func boolAsInt(v Vector) func(i int) int64 {

@@ -11,6 +11,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/expr/vec/simd"
 )
 
 // A likeMatcher is a compiled LIKE pattern. Matching does not recurse and usually takes linear
@@ -273,7 +274,7 @@ func likeConstant(c *kernelCall, fold bool) (arrow.Array, error) {
 	c.nullsOf(&b.Nulls)
 	bits := b.Bits()
 	if m.kind == likeContains || m.kind == likeParts {
-		for i := range r.RowsContaining(m.longestLiteral(), c.n) {
+		for i := range r.RowsContaining(m.longestLiteral(), c.n, simd.Index) {
 			if m.kind == likeContains || m.inParts(r.At(i)) {
 				bits[i>>3] |= 1 << (i & 7)
 			}

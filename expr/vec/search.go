@@ -3,8 +3,6 @@ package vec
 import (
 	"bytes"
 	"iter"
-
-	"github.com/rainsql/rainsql/internal/simd"
 )
 
 // maxSearchedGap is the number of bytes between two strings that a search reads through, because
@@ -13,14 +11,14 @@ const maxSearchedGap = 256
 
 // RowsContaining yields, in ascending order, those of the first n rows that are not NULL and
 // contain sought. Strings that are stored close together and in row order, as those of a file's
-// page are, are searched in a single pass.
-func (r *StringReader) RowsContaining(sought []byte, n int) iter.Seq[int] {
+// page are, are searched in a single pass by index, which must behave like bytes.Index.
+func (r *StringReader) RowsContaining(sought []byte, n int, index func(s, sep []byte) int) iter.Seq[int] {
 	return func(yield func(int) bool) {
 		hasRuns := r.views != nil && r.codes == nil && len(sought) > 0
 		for i := 0; i < n; {
 			if hasRuns && r.Valid(i) && r.views[i].size > inlineMax {
 				to, end := r.runOfViews(i, n)
-				if !r.searchRun(sought, i, to, end, yield) {
+				if !r.searchRun(sought, i, to, end, index, yield) {
 					return
 				}
 				i = to
@@ -52,7 +50,9 @@ func (r *StringReader) runOfViews(from, n int) (to int, end int32) {
 }
 
 // searchRun yields the matching rows of a run. It returns false if yield does.
-func (r *StringReader) searchRun(sought []byte, from, to int, end int32, yield func(int) bool) bool {
+func (r *StringReader) searchRun(
+	sought []byte, from, to int, end int32, index func(s, sep []byte) int, yield func(int) bool,
+) bool {
 	data, none := r.bufs[r.views[from].buf][:end], r.None()
 	next := -1 // offset of the first occurrence at or after the start of the last long string
 	for i := from; i < to; i++ {
@@ -67,7 +67,7 @@ func (r *StringReader) searchRun(sought []byte, from, to int, end int32, yield f
 			continue
 		}
 		if off := int(v.off); next < off {
-			if next = off + simd.Index(data[off:], sought); next < off {
+			if next = off + index(data[off:], sought); next < off {
 				next = len(data)
 			}
 		}

@@ -1,6 +1,7 @@
 package vec
 
 import (
+	"bytes"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -42,7 +43,8 @@ func TestRowsContaining(t *testing.T) {
 				t.Fatal(err)
 			}
 			r := Strings(a)
-			if got := slices.Collect(r.RowsContaining([]byte(sought), a.Len())); !slices.Equal(got, want) {
+			got := slices.Collect(r.RowsContaining([]byte(sought), a.Len(), bytes.Index))
+			if !slices.Equal(got, want) {
 				t.Fatalf("%s: rows with %q are %v, want %v", name, sought, got, want)
 			}
 			a.Release()

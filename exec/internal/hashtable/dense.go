@@ -7,7 +7,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/expr/vec"
-	"github.com/rainsql/rainsql/internal/simd"
+	"github.com/rainsql/rainsql/expr/vec/simd"
 )
 
 // A denseKeyTable maps a single integer key to its group by direct array indexing. It applies when

@@ -4,7 +4,7 @@ import (
 	"unsafe"
 
 	"github.com/rainsql/rainsql/expr/vec"
-	"github.com/rainsql/rainsql/internal/simd"
+	"github.com/rainsql/rainsql/expr/vec/simd"
 )
 
 // A lookup reads a slot, then the row that the slot refers to, and then the row's long strings. In

@@ -83,8 +83,8 @@ func decodeElement(dst, src []byte, d, s int) (nextD, nextS int, ok bool) {
 		number |= int(b) << (8 * i)
 	}
 	s += extra
-	switch {
-	case kind == 0:
+	switch kind {
+	case 0:
 		if extra > 0 {
 			length = number + 1
 		}
@@ -92,7 +92,7 @@ func decodeElement(dst, src []byte, d, s int) (nextD, nextS int, ok bool) {
 			return 0, 0, false
 		}
 		return d + copy(dst[d:], src[s:s+length]), s + length, true
-	case kind == 1:
+	case 1:
 		length, number = tag>>2&7+4, tag>>5<<8|number
 	}
 	if number == 0 || number > d || length > len(dst)-d {

@@ -3,7 +3,7 @@ package encoding
 import (
 	"encoding/binary"
 
-	"github.com/rainsql/rainsql/internal/simd"
+	"github.com/rainsql/rainsql/expr/vec/simd"
 )
 
 // unpack decodes bit-packed values of the given width, starting at the given bit offset. The data
