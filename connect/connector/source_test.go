@@ -2,6 +2,7 @@ package connector_test
 
 import (
 	"context"
+	"errors"
 	"io"
 	"iter"
 	"runtime"
@@ -35,7 +36,7 @@ func TestReaderOnLockedThread(t *testing.T) {
 		for i := range calls {
 			if b, err := r.Next(); err == nil {
 				rows += b.Rows
-			} else if i != 3 || err != io.EOF {
+			} else if i != 3 || !errors.Is(err, io.EOF) {
 				t.Errorf("call %d: %v", i, err)
 			}
 		}

@@ -88,7 +88,8 @@ func (s *settings) config() (*pgconn.Config, error) {
 	cfg, err := pgconn.ParseConfig(text.String())
 	if e, ok := errors.AsType[*pgconn.ParseConfigError](err); ok { // its message would include the settings
 		e.ConnString = ""
-		return nil, s.errorf("", "invalid connection settings: %s", strings.TrimPrefix(e.Error(), "cannot parse ``: "))
+		reason := strings.TrimPrefix(e.Error(), "cannot parse ``: ") //nolint:errortext // pgconn does not export it
+		return nil, s.errorf("", "invalid connection settings: %s", reason)
 	} else if err != nil {
 		return nil, s.errorf("", "invalid connection settings")
 	}

@@ -75,14 +75,14 @@ const (
 	groupCost   = 2.0 // finding and updating a group, apart from the keys
 	keyCost     = 1.0
 	textKeyCost = 3.0
-	stateCost   = 1.25 // a factor, because each task has its own state for a group
+	stateCost   = 1.25 // a factor, because each task has its own states
 	// maxEarlyCost is the share of the original cost below which the rule applies. The margin
 	// allows for errors in the estimates.
 	maxEarlyCost = 0.7
 )
 
-// maxEarlyGroups limits the estimated number of groups. A partial phase holds only so many groups at
-// a time, so with far more of them it would merge few rows.
+// maxEarlyGroups limits the estimated number of groups. A partial phase holds only so many groups
+// at a time, so with far more of them it would merge few rows.
 const maxEarlyGroups = 500_000
 
 func groupingCost(keys []logical.Column) float64 {
