@@ -11,9 +11,10 @@ import (
 // use.
 type Bound struct {
 	Greatest bool
-	Sole     bool // rows beyond the bound are never used, so their other columns may hold any value
-	value    atomic.Pointer[any]
-	keys     atomic.Pointer[KeySet]
+	// Deprecated: Sole has no effect, because a reader may omit any row beyond the bound.
+	Sole  bool
+	value atomic.Pointer[any]
+	keys  atomic.Pointer[KeySet]
 }
 
 // SetKeys restricts the bound to the integers in a set. It must be called before Tighten.

@@ -197,7 +197,7 @@ func TestDamageInSkippedRows(t *testing.T) {
 		mem := checkedFor(t, src)
 		// The reader skips small batches entirely, and picks individual rows from a large batch.
 		for _, scan := range []struct{ batch, key int }{{8, c.key}, {rows, c.key}} {
-			bound := &connect.Bound{Sole: true}
+			bound := &connect.Bound{}
 			bound.Tighten(int64(scan.key))
 			where := []connect.Condition{{Op: connect.Equal, Value: bound}}
 			got, err := conntest.Scan(src, 0, connect.Scan{

@@ -27,7 +27,7 @@ func readWithinBound(t *testing.T, data []byte, most int64, batch int) (rows [][
 	defer mem.AssertSize(t, 0)
 	src := open(t, data, connect.Options{})
 	defer src.Close()
-	bound := &connect.Bound{Sole: true}
+	bound := &connect.Bound{}
 	bound.Tighten(most)
 	scan := connect.Scan{
 		Columns: conntest.Columns(src), Where: []connect.Condition{{Index: 0, Op: connect.LessEqual, Value: bound}},

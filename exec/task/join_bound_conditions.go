@@ -1,11 +1,8 @@
 package task
 
 import (
-	"slices"
-
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/exec/operators/join"
-	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/planner/dag"
 )
@@ -15,18 +12,11 @@ import (
 // range of its build side. The bounds are registered in r for the operators to update. The top-k
 // bound, if there is one, is also returned in the result named first.
 func (r *execution) boundConditions(st *dag.Stage, at int, s *dag.Scan) (where []connect.Condition, first *topKBound) {
-	sole := s.Filter == nil
 	a, ok := r.nextOperator(downstreamOperator{stage: st, at: at})
 	for ; ok && a.stage == st; a, ok = r.nextOperator(a) {
 		switch spec := a.stage.Ops[a.at].Spec.(type) {
-		case *dag.Position:
-		case *dag.Filter:
-			sole = false
+		case *dag.Position, *dag.Filter:
 		case *dag.Project:
-			sole = sole && !slices.ContainsFunc(spec.Exprs, func(e dag.Expr) bool {
-				_, chosen := e.Expr.(*expr.Column)
-				return !chosen
-			})
 			a.from = a.passedColumns(spec)
 		case *dag.TopK:
 			k := spec.Keys[0]
@@ -34,7 +24,7 @@ func (r *execution) boundConditions(st *dag.Stage, at int, s *dag.Scan) (where [
 			if k.NullsFirst || column < 0 || column >= len(s.Columns) {
 				return nil, nil
 			}
-			b := &connect.Bound{Greatest: k.Desc, Sole: sole}
+			b := &connect.Bound{Greatest: k.Desc}
 			first = &topKBound{Bound: b, column: s.Columns[column], operator: a.at}
 			if p := s.Columns[column].Pseudo; p == connect.PseudoOffset || p == connect.PseudoLine {
 				r.bounds[operatorID{st.ID, a.at}] = b
