@@ -25,6 +25,7 @@ type source struct {
 // them.
 var notShown = []string{
 	"flat.ErrDamaged", "thrift.ErrShort", "encoding.ErrCode", "encoding.ErrEnd", // these are reported as "is damaged"
+	"encoding.ErrLevel",                                                   // likewise
 	"namespace.ErrEntry", "namespace.ErrLeaseEnded", "namespace.ErrStale", // internal to the store's log
 	"connect.ErrEnough", "pager.ErrLeft", // these mean that the reader stopped early
 	// These errors are converted to exit statuses.

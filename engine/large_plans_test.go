@@ -16,6 +16,7 @@ func TestRulesForLargeInputs(t *testing.T) {
 	_, err := enginetest.Run(t, engine.Config{}, nil, "setup", `
 		FROM range(150000) TRANSFORM value % 50 AS item, value % 7 AS shop,
 			CASE WHEN value % 11 <> 0 THEN value % 13 END AS amount INTO './sales.parquet';
+		FROM range(200000) TRANSFORM value % 2 AS a, value // 2 % 2 AS b INTO './pairs.parquet';
 		FROM (VALUES (0, 'a'), (1, 'a'), (1, 'b'), (2, 'b'), (3, NULL), (4, 'a'), (5, 'a'), (NULL, 'z')) AS v(id, name)
 			INTO './names.parquet'`)
 	if err != nil {
@@ -40,6 +41,12 @@ func TestRulesForLargeInputs(t *testing.T) {
 		{
 			"roll-up", "SELECT shop, count(*) AS n FROM sales WHERE NOT item % 1 = 0 GROUP BY ROLLUP (shop)",
 			"shop,n\n,0\n",
+		},
+		{
+			"", // the sums by both keys would overflow
+			`SELECT sum(CAST(CASE WHEN a = b THEN '9e15' ELSE '-9e15' END AS DECIMAL(38, 18))) = 0 AS zero
+				FROM './pairs.parquet' GROUP BY GROUPING SETS ((a), (b))`,
+			"zero\ntrue\ntrue\ntrue\ntrue\n",
 		},
 		{
 			"aggregate-early",

@@ -93,7 +93,8 @@ func (c *textColumn) dictionaryArray() arrow.Array {
 	return c.dict
 }
 
-// dictionaryArray is like that of textColumn, but also returns nil if the values need conversion.
+// dictionaryArray is like textColumn.dictionaryArray, but also returns nil if the values need
+// conversion.
 func (c *fixedColumn[T, R]) dictionaryArray() arrow.Array {
 	if c.dict == nil || !c.isUnconverted() {
 		return nil

@@ -170,7 +170,7 @@ func (r *reader) finish(stored []arrow.Array, first int64, n int, kept []int32) 
 	return b
 }
 
-// rowAt returns element i of a list of rows, where nil stands for all rows.
+// rowAt returns element i of a list of rows, where nil means all rows.
 func rowAt(rows []int32, i int) int64 {
 	if uint(i) < uint(len(rows)) {
 		return int64(rows[i])

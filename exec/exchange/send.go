@@ -138,7 +138,7 @@ func (h *hashSender) Send(ctx context.Context, b *op.Batch) (op.Flow, error) {
 	return h.flow(), nil
 }
 
-// partition sets h.parts to the rows for each receiver. A nil selection stands for all rows.
+// partition sets h.parts to the rows for each receiver. A nil selection means all rows.
 func (h *hashSender) partition(hashes []uint64, sel []int32) {
 	if h.parts == nil {
 		h.parts = make([][]int32, len(h.to))

@@ -24,7 +24,7 @@ const (
 )
 
 // flushIfDue is called after a partial aggregation has grouped the given number of rows. It emits
-// the groups if the table is full or grouping does not pay.
+// the groups if the table is full or grouping removes too few rows.
 func (a *Aggregate) flushIfDue(ctx context.Context, rows int, out op.Output) error {
 	a.rows += rows
 	groups, endsTrial := a.table.Len(), !a.isTried && a.rows >= trialRows

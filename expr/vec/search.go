@@ -32,8 +32,8 @@ func (r *StringReader) RowsContaining(sought []byte, n int, index func(s, sep []
 	}
 }
 
-// runOfViews returns the end of the rows whose long strings closely follow that of the given row in
-// its buffer, and the offset at which the last of those strings ends.
+// runOfViews returns the end of the rows whose long strings closely follow the given row's string
+// in its buffer, and the offset at which the last of those strings ends.
 func (r *StringReader) runOfViews(from, n int) (to int, end int32) {
 	views, none := r.views[:n], r.None()
 	buf := views[from].buf

@@ -55,18 +55,7 @@ func aggregateEarly(ctx context.Context, plan *logical.Sink) *logical.Sink {
 
 // canFailEarly reports whether an aggregate could fail on rows that a later join would remove.
 func canFailEarly(a logical.AggItem) bool {
-	const countDigits = 19 // the digits of the largest row count
-	if slices.ContainsFunc(a.Call.Exprs(), func(e expr.Expr) bool { return !isSafeArithmetic(e) }) {
-		return true
-	}
-	switch a.Call.Fn {
-	case "count", "min", "max":
-		return false
-	case "sum", "avg":
-		t := a.Call.Args[0].Type()
-		return !t.IsInt() && !t.IsFloat() && (t.Kind != types.Decimal || t.Precision+countDigits > maxDecimalDigits)
-	}
-	return true
+	return canOverflow(a) || slices.ContainsFunc(a.Call.Exprs(), func(e expr.Expr) bool { return !isSafeArithmetic(e) })
 }
 
 // These are the relative costs of processing one row.

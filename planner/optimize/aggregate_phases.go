@@ -19,6 +19,20 @@ func canSplitIntoPhases(agg *logical.Aggregate, sizes *logical.Sizes) bool {
 		!slices.ContainsFunc(logical.Exprs(agg), expr.Volatile)
 }
 
+// canOverflow reports whether the state of an aggregate might overflow for some subset of its rows.
+// A sum of floats does not count, because it depends on the order of the rows in any plan.
+func canOverflow(a logical.AggItem) bool {
+	const countDigits = 19 // the digits of the largest row count
+	switch a.Call.Fn {
+	case "count", "min", "max":
+		return false
+	case "sum", "avg":
+		t := a.Call.Args[0].Type()
+		return !t.IsInt() && !t.IsFloat() && (t.Kind != types.Decimal || t.Precision+countDigits > maxDecimalDigits)
+	}
+	return true
+}
+
 // A columnAllocator creates columns whose IDs are new to a plan.
 type columnAllocator struct {
 	plan *logical.Sink

@@ -137,13 +137,14 @@ func (g *groupingSets) addSet(ctx context.Context, number map[int]expr.Expr) boo
 	return len(g.keys) <= maxSetKeys
 }
 
-// isWorthRollingUp reports whether the groups of all keys together are a result anyway, or are few.
+// isWorthRollingUp reports whether the groups of all keys together are a result anyway, or are few
+// and cannot overflow.
 func (g *groupingSets) isWorthRollingUp(sizes *logical.Sizes) bool {
 	if len(g.keys) == 0 || !canSplitIntoPhases(withInput(g.agg, g.input).(*logical.Aggregate), sizes) {
 		return false
 	}
 	const minRowsPerGroup = 20
-	return bits.OnesCount64(uint64(g.sets[0].keys)) == len(g.keys) ||
+	return bits.OnesCount64(uint64(g.sets[0].keys)) == len(g.keys) || !slices.ContainsFunc(g.agg.Aggs, canOverflow) &&
 		minRowsPerGroup*sizes.Rows(&logical.Aggregate{Input: g.input, Keys: g.keys}) < sizes.Rows(g.input)
 }
 

@@ -81,6 +81,15 @@ func (j *Join) recordedKeyBytes() (n int64) {
 	return n
 }
 
+// dropRecordedKeys limits the bounds to the range of the keys.
+func (j *Join) dropRecordedKeys() {
+	for i := range j.keyBounds {
+		if len(j.keyBounds[i].keys) > 0 {
+			j.keyBounds[i].keys = nil
+		}
+	}
+}
+
 // publishKeyBounds sets the bounds. It sets no bounds if the build side is empty, because the join
 // then needs no probe rows.
 func (j *Join) publishKeyBounds() {

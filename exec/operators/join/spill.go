@@ -14,7 +14,7 @@ import (
 // memoryNeeded returns the memory needed to finish the build side: up to two copies of the rows,
 // plus the range index.
 func (j *Join) memoryNeeded() int64 {
-	n := 2*j.build.bytes() + j.in.table.Bytes() + j.recordedKeyBytes()
+	n := 2*j.build.bytes() + j.in.table.Bytes()
 	if j.ranges != nil {
 		n += indexBytesPerRow * int64(j.build.buffer.Len())
 	}
@@ -42,7 +42,12 @@ func (j *Join) recordMemory(bytes int64) error {
 // the join stores only keys, the keys already in memory stay there.
 func (j *Join) spillIfShort() (err error) {
 	if !j.canPartition() {
-		return j.recordMemory(j.build.bytes() + j.in.table.Bytes())
+		held := j.build.bytes() + j.in.table.Bytes()
+		if keys := j.recordedKeyBytes(); keys > 0 && j.account.Set(held+keys) == nil {
+			return nil
+		}
+		j.dropRecordedKeys() // they only save time, so they must not cause an error
+		return j.recordMemory(held)
 	}
 	if !rowstore.AccountAndCheckSpill(j.env, j.account, j.memoryNeeded()) {
 		return nil

@@ -56,7 +56,7 @@ func Sum(values []int64) (high, low int64) {
 			high, low = high+lanes[0][i], low+lanes[1][i]
 		}
 		// AVX2 has no arithmetic shift of 64 bits, so the values were biased by 2⁶³. The second
-		// sum is that of the whole values, modulo 2⁶⁴.
+		// sum adds the whole values, modulo 2⁶⁴.
 		high -= int64(done) << 31
 		low -= high << 32
 		values = values[done:]

@@ -25,7 +25,7 @@ func findCandidateAVX2(data *byte, blocks int, sep *byte, n int) int
 func unpackBitsAVX2(dst *int32, data *byte, groups, width int)
 
 // boundsAVX2 stores the minimum and then the maximum of each lane of the 32-byte blocks. The size
-// is that of a value in bytes.
+// argument is the width of a value in bytes.
 //
 //go:noescape
 func boundsAVX2(values unsafe.Pointer, blocks, size int, lanes *[8]uint64)
