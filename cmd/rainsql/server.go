@@ -123,8 +123,8 @@ environment, which overrides the file.`,
 	fl.BoolVar(&f.programs, "allow-exec", false,
 		"allow queries to run external programs on this node (TRANSFORM USING EXEC)")
 	fl.StringSliceVar(&f.allowPlaces, "allow-places", nil,
-		"URL prefixes that queries may access, such as https://*.example.org,s3://logs,kafka://broker:9092"+
-			"\n(default any remote host)")
+		"URL prefixes that queries may access, such as https://*.example.org, s3://logs or kafka://broker:9092 "+
+			"(default any remote host)")
 	fl.StringVar(&f.secrets, "secrets", "",
 		"file of NAME=VALUE credentials for remote storage, such as AWS_ACCESS_KEY_ID; read at startup")
 	fl.BoolVar(&f.cfg.PrivateFiles, "allow-private-files", false,
