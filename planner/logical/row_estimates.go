@@ -114,6 +114,9 @@ func (s *Sizes) estimateRows(n Node) float64 {
 	case *Join:
 		return s.joinRows(n)
 	case *SharedScan:
+		if n.UnfilteredRows > 0 {
+			return n.UnfilteredRows
+		}
 		return s.Rows(s.shared[n.ID])
 	}
 	if in := n.Inputs(); len(in) == 1 {

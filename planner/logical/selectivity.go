@@ -1,7 +1,10 @@
 package logical
 
 import (
+	"cmp"
+	"maps"
 	"math"
+	"slices"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/decimal128"
@@ -67,22 +70,35 @@ func (s *Sizes) exactDistinctValues(e expr.Expr) (float64, bool) {
 	return math.Max(1, of.values), of.isExact
 }
 
+func (s *Sizes) hasExactCount(column int) bool {
+	_, ok := s.exactDistinctValues(&expr.Column{ID: column})
+	return ok
+}
+
 func isLiteral(e expr.Expr) bool {
 	_, ok := e.(*expr.Literal)
 	return ok
 }
 
 // selectivityOfAll estimates the selectivity of a conjunction. Bounds on the same column are
-// combined into one range.
+// combined into one range. Other conditions on one column are not independent either, so only the
+// most selective counts if the column has statistics.
 func (s *Sizes) selectivityOfAll(conds []expr.Expr) float64 {
 	p := 1.0
-	bounds := map[int][]expr.Expr{}
+	bounds, byColumn := map[int][]expr.Expr{}, map[int]float64{}
 	for _, c := range conds {
 		if id, _, _, ok := boundOf(c); ok {
 			bounds[id] = append(bounds[id], c)
 			continue
 		}
+		if ids := expr.Columns(c); len(ids) == 1 && s.hasExactCount(ids[0]) {
+			byColumn[ids[0]] = min(s.Selectivity(c), cmp.Or(byColumn[ids[0]], 1))
+			continue
+		}
 		p *= s.Selectivity(c)
+	}
+	for _, id := range slices.Sorted(maps.Keys(byColumn)) {
+		p *= byColumn[id]
 	}
 	for _, list := range bounds {
 		if within, ok := s.selectivityOfBounds(list); ok {

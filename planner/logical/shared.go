@@ -28,6 +28,10 @@ type SharedScan struct {
 	// Concurrent is set if all scans of the table are read at the same time, so that none of them
 	// needs to buffer rows.
 	Concurrent bool
+	// UnfilteredRows, if not 0, is the table's estimated size before it was filtered for its
+	// readers. The scan's own filter implies that filter, which must therefore not lower the
+	// estimate again.
+	UnfilteredRows float64
 }
 
 // Columns implements Node.

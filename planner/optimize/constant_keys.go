@@ -17,27 +17,41 @@ func constantKeys(ctx context.Context, plan *logical.Sink) *logical.Sink {
 		if !ok || j.Kind == logical.FullJoin || j.In {
 			return n
 		}
-		left, right := j.Left, j.Right
-		for _, k := range j.Keys[:min(len(j.Keys), maxFilteredConditions)] {
-			l, isColumn := k.Left.(*expr.Column)
-			r, bothColumns := k.Right.(*expr.Column)
-			if !isColumn || !bothColumns || !hasOneRepresentation(l.T) {
-				continue
-			}
-			ofLeft, ofRight := constantIn(left, l.ID, maxConstantDepth), constantIn(right, r.ID, maxConstantDepth)
-			switch {
-			case ofLeft != nil && ofRight == nil && j.Kind != logical.RightJoin:
-				right = pushConditions(right, []expr.Expr{equalTo(r, ofLeft)})
-			case ofLeft == nil && ofRight != nil &&
-				(j.Kind == logical.InnerJoin || j.Kind == logical.SemiJoin || j.Kind == logical.RightJoin):
-				left = pushConditions(left, []expr.Expr{equalTo(l, ofRight)})
+		out := *j
+		for i, k := range slices.Backward(j.Keys[:min(len(j.Keys), maxFilteredConditions)]) {
+			// A key that both sides fix would lower the estimate of the join, so it is removed. The
+			// last key must stay, which is harmless only if the join keeps all left rows anyway.
+			isLast := len(out.Keys) == 1
+			if (!isLast || j.Kind == logical.LeftJoin) && copyConstant(&out, k) && !isLast {
+				out.Keys = slices.Delete(slices.Clone(out.Keys), i, i+1)
 			}
 		}
-		if left == j.Left && right == j.Right {
+		if out.Left == j.Left && out.Right == j.Right {
 			return n
 		}
-		return j.With([]logical.Node{left, right})
+		return &out
 	})
+}
+
+// copyConstant filters one input of j by the constant that the other has for a key, and reports
+// whether it could.
+func copyConstant(j *logical.Join, k logical.JoinKey) bool {
+	l, isColumn := k.Left.(*expr.Column)
+	r, bothColumns := k.Right.(*expr.Column)
+	if !isColumn || !bothColumns || !hasOneRepresentation(l.T) {
+		return false
+	}
+	ofLeft, ofRight := constantIn(j.Left, l.ID, maxConstantDepth), constantIn(j.Right, r.ID, maxConstantDepth)
+	switch {
+	case ofLeft != nil && ofRight == nil && j.Kind != logical.RightJoin:
+		j.Right = pushConditions(j.Right, []expr.Expr{equalTo(r, ofLeft)})
+	case ofLeft == nil && ofRight != nil &&
+		(j.Kind == logical.InnerJoin || j.Kind == logical.SemiJoin || j.Kind == logical.RightJoin):
+		j.Left = pushConditions(j.Left, []expr.Expr{equalTo(l, ofRight)})
+	default:
+		return false
+	}
+	return true
 }
 
 func equalTo(c *expr.Column, value *expr.Literal) expr.Expr { return expr.MustCall("=", c, value) }

@@ -26,16 +26,26 @@ func filterShared(ctx context.Context, plan *logical.Sink) *logical.Sink {
 		})
 	}
 	addReaders(plan.Input)
-	out := *plan
+	out, sizes, unfiltered := *plan, logical.NewSizes(plan), map[int]float64{}
 	out.Shared = slices.Clone(plan.Shared)
 	for i, sh := range slices.Backward(plan.Shared) { // visit readers before the tables they read
 		if list := readers[sh.ID]; len(list) <= maxFilteredReaders && ctx.Err() == nil {
-			input := pushConditions(sh.Input, conditionsByColumn(list))
-			out.Shared[i] = &logical.Shared{ID: sh.ID, Name: sh.Name, Input: input}
+			if conds := conditionsByColumn(list); len(conds) > 0 {
+				unfiltered[sh.ID] = sizes.Rows(sh.Input)
+				out.Shared[i] = &logical.Shared{ID: sh.ID, Name: sh.Name, Input: pushConditions(sh.Input, conds)}
+			}
 		}
 		addReaders(out.Shared[i].Input)
 	}
-	return &out
+	return transformPlan(ctx, &out, func(n logical.Node) logical.Node {
+		s, ok := n.(*logical.SharedScan)
+		if !ok || unfiltered[s.ID] == 0 {
+			return n
+		}
+		scan := *s
+		scan.UnfilteredRows = unfiltered[s.ID]
+		return &scan
+	})
 }
 
 // These limits keep the derived filters small.
