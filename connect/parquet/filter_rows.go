@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"math/bits"
 	"slices"
-	"unsafe"
 
 	"github.com/apache/arrow-go/v18/arrow"
 
@@ -94,7 +93,7 @@ func (gr *groupReader) omitRows(arrs []arrow.Array, rows, kept []int32) (_ []int
 
 // keptRows returns the indexes of the true elements, or nil if there are more than limit.
 func keptRows(keep []bool, limit int) []int32 {
-	mask := unsafe.Slice((*uint8)(unsafe.Pointer(unsafe.SliceData(keep))), len(keep))
+	mask := bytesOfBools(keep)
 	whole, n := len(mask)&^63, 0
 	for i := 0; i < whole; i += 8 {
 		n += bits.OnesCount64(binary.LittleEndian.Uint64(mask[i:]))

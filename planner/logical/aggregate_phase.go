@@ -18,7 +18,7 @@ type AggregatePhase struct {
 	Of     *Aggregate
 	States []Column
 	// Parallel lets several tasks merge states, each for a share of the keys. Grouped indicates
-	// that the input has one row per group, so that nothing needs to be merged.
+	// that the input has one row per group, so that it needs no exchange.
 	Parallel, Grouped bool
 }
 

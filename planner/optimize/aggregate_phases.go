@@ -28,7 +28,7 @@ func canOverflow(a logical.AggItem) bool {
 		return false
 	case "sum", "avg":
 		t := a.Call.Args[0].Type()
-		return !t.IsInt() && !t.IsFloat() && (t.Kind != types.Decimal || t.Precision+countDigits > maxDecimalDigits)
+		return !t.IsInt() && !t.IsFloat() && (t.Kind != types.Decimal || t.Precision+countDigits > types.MaxPrecision)
 	}
 	return true
 }

@@ -34,13 +34,10 @@ func isSafeArithmetic(e expr.Expr) bool {
 	return isSafe(e)
 }
 
-// maxDecimalDigits is the precision at which the result types of DECIMAL operations stop growing.
-const maxDecimalDigits = 38
-
 func cannotOverflow(c *expr.Call) bool {
 	switch c.Fn {
 	case "+", "-", "*":
-		return c.T.Kind == types.Decimal && c.T.Precision < maxDecimalDigits
+		return c.T.Kind == types.Decimal && c.T.Precision < types.MaxPrecision
 	case "/":
 		if divisor, ok := c.Args[1].(*expr.Literal); ok {
 			v, isFloat := divisor.Value.(float64)
