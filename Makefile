@@ -140,6 +140,7 @@ QEMU ?= $(firstword $(shell command -v qemu-aarch64 qemu-aarch64-static 2>/dev/n
 test-arm64: ## Run the query tests for arm64 under qemu-user
 	@mkdir -p $(OUT)
 	GOARCH=arm64 $(GO) test -vet=off -c -o $(OUT)/logictest.arm64 ./test/logictest
+	$(if $(QEMU),GOARCH=arm64 $(GO) test -vet=off -exec $(QEMU) ./expr/vec/simd)
 	@sh internal/tools/fused.sh $(OUT)/logictest.arm64
 	@if [ -n '$(QEMU)' ]; then cd test/logictest && $(QEMU) ../../$(OUT)/logictest.arm64 -test.short -test.timeout 60m -test.run 'Files|Conformance$$'; \
 	else echo 'skipped: qemu-aarch64 is not installed'; fi

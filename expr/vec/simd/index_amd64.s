@@ -1,7 +1,7 @@
 #include "textflag.h"
 
-// func findCandidateAVX2(data *byte, blocks int, sep *byte, n int) int
-TEXT ·findCandidateAVX2(SB), NOSPLIT, $0-40
+// func findCandidateVector(data *byte, blocks int, sep *byte, n int) int
+TEXT ·findCandidateVector(SB), NOSPLIT, $0-40
 	MOVQ data+0(FP), SI
 	MOVQ blocks+8(FP), CX
 	MOVQ sep+16(FP), DI

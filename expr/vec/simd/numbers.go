@@ -17,9 +17,9 @@ func Bounds[T Integer](values []T) (least, most T) {
 	}
 	least, most = values[0], values[0]
 	size := int(unsafe.Sizeof(least))
-	if blocks := len(values) * size / vectorBytes; hasAVX2() && blocks > 4 {
+	if blocks := len(values) * size / vectorBytes; hasVectors() && blocks > 4 {
 		var lanes [2 * vectorBytes / 8]uint64
-		boundsAVX2(unsafe.Pointer(&values[0]), blocks, size, &lanes)
+		boundsVector(unsafe.Pointer(&values[0]), blocks, size, &lanes)
 		for _, v := range unsafe.Slice((*T)(unsafe.Pointer(&lanes)), 2*vectorBytes/size) {
 			least, most = min(least, v), max(most, v)
 		}
@@ -36,8 +36,8 @@ func Widen[T Integer](dst []int64, src []T) {
 	const step = 16
 	dst = dst[:len(src)]
 	done := 0
-	if size := int(unsafe.Sizeof(src[0])); hasAVX2() && size < 8 && len(src) >= step {
-		widenAVX2(&dst[0], unsafe.Pointer(&src[0]), len(src)/step, size)
+	if size := int(unsafe.Sizeof(src[0])); hasVectors() && size < 8 && len(src) >= step {
+		widenVector(&dst[0], unsafe.Pointer(&src[0]), len(src)/step, size)
 		done = len(src) / step * step
 	}
 	for i := done; i < len(src); i++ {
@@ -48,10 +48,10 @@ func Widen[T Integer](dst []int64, src []T) {
 // Sum returns the exact sum of fewer than 2³¹ values as high·2³² + low.
 func Sum(values []int64) (high, low int64) {
 	const step = 8
-	if hasAVX2() && len(values) >= step {
+	if hasVectors() && len(values) >= step {
 		var lanes [2][4]int64
 		done := len(values) / step * step
-		sumAVX2(&values[0], done/step, &lanes)
+		sumVector(&values[0], done/step, &lanes)
 		for i := range 4 {
 			high, low = high+lanes[0][i], low+lanes[1][i]
 		}
@@ -72,12 +72,12 @@ func Sum(values []int64) (high, low int64) {
 // multiple of 32 and may be 0.
 func MarkInRange[T Integer](marks []uint32, values []T, low, width T) int {
 	words := min(len(marks), len(values)/32)
-	if !hasAVX2() || words == 0 {
+	if !hasVectors() || words == 0 {
 		return 0
 	}
 	// Flipping the sign bits turns the unsigned comparison into the signed one that AVX2 has.
 	size := int(unsafe.Sizeof(low))
 	sign := T(1) << (8*size - 1)
-	markInRangeAVX2(&marks[0], unsafe.Pointer(&values[0]), words, size, int64(low^sign), int64(width^sign))
+	markInRangeVector(&marks[0], unsafe.Pointer(&values[0]), words, size, int64(low^sign), int64(width^sign))
 	return 32 * words
 }

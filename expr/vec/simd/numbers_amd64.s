@@ -10,8 +10,8 @@ label:                   \
 	JNE     label        \
 	JMP     done
 
-// func boundsAVX2(values unsafe.Pointer, blocks, size int, lanes *[8]uint64)
-TEXT ·boundsAVX2(SB), NOSPLIT, $0-32
+// func boundsVector(values unsafe.Pointer, blocks, size int, lanes *[8]uint64)
+TEXT ·boundsVector(SB), NOSPLIT, $0-32
 	MOVQ values+0(FP), SI
 	MOVQ blocks+8(FP), CX
 	MOVQ size+16(FP), AX
@@ -62,8 +62,8 @@ label:                        \
 	VZEROUPPER                \
 	RET
 
-// func widenAVX2(dst *int64, src unsafe.Pointer, groups, size int)
-TEXT ·widenAVX2(SB), NOSPLIT, $0-32
+// func widenVector(dst *int64, src unsafe.Pointer, groups, size int)
+TEXT ·widenVector(SB), NOSPLIT, $0-32
 	MOVQ dst+0(FP), DI
 	MOVQ src+8(FP), SI
 	MOVQ groups+16(FP), CX
@@ -75,8 +75,8 @@ TEXT ·widenAVX2(SB), NOSPLIT, $0-32
 	WIDEN(size2, VPMOVSXWQ, 2)
 	WIDEN(size1, VPMOVSXBQ, 1)
 
-// func sumAVX2(values *int64, groups int, lanes *[2][4]int64)
-TEXT ·sumAVX2(SB), NOSPLIT, $0-24
+// func sumVector(values *int64, groups int, lanes *[2][4]int64)
+TEXT ·sumVector(SB), NOSPLIT, $0-24
 	MOVQ values+0(FP), SI
 	MOVQ groups+8(FP), CX
 	MOVQ lanes+16(FP), DI
@@ -128,8 +128,8 @@ loop:
 	VZEROUPPER          \
 	RET
 
-// func markInRangeAVX2(marks *uint32, values unsafe.Pointer, words, size int, low, width int64)
-TEXT ·markInRangeAVX2(SB), NOSPLIT, $0-48
+// func markInRangeVector(marks *uint32, values unsafe.Pointer, words, size int, low, width int64)
+TEXT ·markInRangeVector(SB), NOSPLIT, $0-48
 	MOVQ marks+0(FP), DI
 	MOVQ values+8(FP), SI
 	MOVQ words+16(FP), CX

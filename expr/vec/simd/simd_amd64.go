@@ -1,56 +1,7 @@
 package simd
 
 import (
-	"unsafe"
-
 	"golang.org/x/sys/cpu"
 )
 
-func hasAVX2() bool { return cpu.X86.HasAVX2 }
-
-// validUTF8AVX2 validates the given positive number of 32-byte blocks, followed by the tail.
-//
-//go:noescape
-func validUTF8AVX2(data *byte, blocks int, tail *[vectorBytes]byte) bool
-
-// findCandidateAVX2 returns the first of blocks*32 offsets at which the first, middle and last byte
-// of sep match, or blocks*32 if there is none. It reads blocks*32+n-1 bytes of data.
-//
-//go:noescape
-func findCandidateAVX2(data *byte, blocks int, sep *byte, n int) int
-
-// unpackBitsAVX2 decodes a positive number of groups of eight values.
-//
-//go:noescape
-func unpackBitsAVX2(dst *int32, data *byte, groups, width int)
-
-// boundsAVX2 stores the minimum and then the maximum of each lane of the 32-byte blocks. The size
-// argument is the width of a value in bytes.
-//
-//go:noescape
-func boundsAVX2(values unsafe.Pointer, blocks, size int, lanes *[8]uint64)
-
-// widenAVX2 sign-extends a positive number of groups of 16 values.
-//
-//go:noescape
-func widenAVX2(dst *int64, src unsafe.Pointer, groups, size int)
-
-// sumAVX2 adds a positive number of groups of eight values. For each lane, it stores the sum of the
-// upper halves with their sign bits flipped, and then the wrapped sum of the values.
-//
-//go:noescape
-func sumAVX2(values *int64, groups int, lanes *[2][4]int64)
-
-// markInRangeAVX2 marks the values for which value-low <= width, in signed arithmetic that wraps.
-//
-//go:noescape
-func markInRangeAVX2(marks *uint32, values unsafe.Pointer, words, size int, low, width int64)
-
-// CanPrefetch reports whether Prefetch has an effect on this architecture.
-const CanPrefetch = true
-
-// Prefetch starts loading memory into the CPU cache and does not wait for it. Invalid addresses are
-// ignored.
-//
-//go:noescape
-func Prefetch(addresses []uintptr)
+func hasVectors() bool { return cpu.X86.HasAVX2 }

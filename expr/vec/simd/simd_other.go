@@ -1,21 +1,21 @@
-//go:build !amd64
+//go:build !amd64 && !arm64
 
 package simd
 
 import "unsafe"
 
-func hasAVX2() bool { return false }
+func hasVectors() bool { return false }
 
-const noAVX2 = "simd: AVX2 is not available"
+const noVectors = "simd: vector instructions are not available"
 
-func validUTF8AVX2(*byte, int, *[vectorBytes]byte) bool { panic(noAVX2) }
-func findCandidateAVX2(*byte, int, *byte, int) int      { panic(noAVX2) }
-func unpackBitsAVX2(*int32, *byte, int, int)            { panic(noAVX2) }
-func boundsAVX2(unsafe.Pointer, int, int, *[8]uint64)   { panic(noAVX2) }
-func widenAVX2(*int64, unsafe.Pointer, int, int)        { panic(noAVX2) }
-func sumAVX2(*int64, int, *[2][4]int64)                 { panic(noAVX2) }
+func validUTF8Vector(*byte, int, *[vectorBytes]byte) bool { panic(noVectors) }
+func findCandidateVector(*byte, int, *byte, int) int      { panic(noVectors) }
+func unpackBitsVector(*int32, *byte, int, int)            { panic(noVectors) }
+func boundsVector(unsafe.Pointer, int, int, *[8]uint64)   { panic(noVectors) }
+func widenVector(*int64, unsafe.Pointer, int, int)        { panic(noVectors) }
+func sumVector(*int64, int, *[2][4]int64)                 { panic(noVectors) }
 
-func markInRangeAVX2(*uint32, unsafe.Pointer, int, int, int64, int64) { panic(noAVX2) }
+func markInRangeVector(*uint32, unsafe.Pointer, int, int, int64, int64) { panic(noVectors) }
 
 // CanPrefetch reports whether Prefetch has an effect on this architecture.
 const CanPrefetch = false

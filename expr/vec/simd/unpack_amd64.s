@@ -2,8 +2,8 @@
 
 #define SPLAT(from, x, y) MOVL from, AX; VMOVD AX, x; VPBROADCASTD x, y
 
-// func unpackBitsAVX2(dst *int32, data *byte, groups, width int)
-TEXT ·unpackBitsAVX2(SB), NOSPLIT, $0-32
+// func unpackBitsVector(dst *int32, data *byte, groups, width int)
+TEXT ·unpackBitsVector(SB), NOSPLIT, $0-32
 	MOVQ dst+0(FP), DI
 	MOVQ data+8(FP), SI
 	MOVQ groups+16(FP), DX

@@ -22,8 +22,8 @@ GLOBL secondHigh<>(SB), RODATA|NOPTR, $16
 
 #define SPLAT(value, x, y) MOVL $value, AX; VMOVD AX, x; VPBROADCASTB x, y
 
-// func validUTF8AVX2(data *byte, blocks int, tail *[32]byte) bool
-TEXT ·validUTF8AVX2(SB), NOSPLIT, $0-25
+// func validUTF8Vector(data *byte, blocks int, tail *[32]byte) bool
+TEXT ·validUTF8Vector(SB), NOSPLIT, $0-25
 	MOVQ data+0(FP), SI
 	MOVQ blocks+8(FP), CX
 	MOVQ tail+16(FP), DI

@@ -1,0 +1,55 @@
+#include "textflag.h"
+#include "neon_arm64.h"
+
+// func findCandidateVector(data *byte, blocks int, sep *byte, n int) int
+TEXT ·findCandidateVector(SB), NOSPLIT, $0-40
+	MOVD data+0(FP), R0
+	MOVD blocks+8(FP), R1
+	MOVD sep+16(FP), R2
+	MOVD n+24(FP), R4
+	LSR  $1, R4, R3
+	SUB  $1, R4
+	MOVBU (R2), R5
+	VDUP R5, V0.B16
+	MOVBU (R2)(R3), R5
+	VDUP R5, V1.B16
+	MOVBU (R2)(R4), R5
+	VDUP R5, V2.B16
+	ADD  R0, R3
+	ADD  R0, R4
+	LSL  $5, R1
+	MOVD $0, R6
+	LOAD_BIT_WEIGHTS
+
+loop:
+	VLD1.P 32(R0), [V4.B16, V5.B16]
+	VLD1.P 32(R3), [V6.B16, V7.B16]
+	VLD1.P 32(R4), [V8.B16, V9.B16]
+	VCMEQ V0.B16, V4.B16, V4.B16
+	VCMEQ V0.B16, V5.B16, V5.B16
+	VCMEQ V1.B16, V6.B16, V6.B16
+	VCMEQ V1.B16, V7.B16, V7.B16
+	VCMEQ V2.B16, V8.B16, V8.B16
+	VCMEQ V2.B16, V9.B16, V9.B16
+	VAND V6.B16, V4.B16, V4.B16
+	VAND V7.B16, V5.B16, V5.B16
+	VAND V8.B16, V4.B16, V4.B16
+	VAND V9.B16, V5.B16, V5.B16
+	VORR V4.B16, V5.B16, V6.B16
+	VADDP V6.B16, V6.B16, V6.B16
+	VMOV V6.D[0], R5
+	CBNZ R5, found
+	ADD  $32, R6
+	CMP  R1, R6
+	BLT  loop
+	B    done
+
+found:
+	MASK_BITS(V4, V5, R5)
+	RBIT R5, R5
+	CLZ  R5, R5
+	ADD  R5, R6
+
+done:
+	MOVD R6, ret+32(FP)
+	RET
