@@ -135,6 +135,9 @@ type Scan struct {
 	Count     bool             // only the row count is needed, so a batch without columns may be of any size
 	Alloc     memory.Allocator // allocates the column buffers
 	Counts    Counts           // shares split counts between processes; nil if this process reads all splits
+	// Extremes indicates that only the minimum and the maximum of each column are needed, so the
+	// reader may replace the rows with any rows that have the same extremes.
+	Extremes bool
 	// Reject is called for each row that on_error = 'skip' drops. It may be nil. If it is set, a
 	// reader may return batches without rows or columns; see RejectCounter.
 	Reject func(Reject)

@@ -9,9 +9,10 @@ import (
 
 // A SampleCache caches the results of sampling files, so that a file is not sampled again for every
 // query. It does not rely on file modification times or sizes: an entry is valid only for a file
-// that starts with the same bytes. It is safe for concurrent use.
+// that starts with the same bytes. It also caches decoded footers. It is safe for concurrent use.
 type SampleCache struct {
-	lru *lru.Cache[string, sampledHead]
+	lru     *lru.Cache[string, sampledHead]
+	footers *lru.Cache[footerKey, cachedFooter]
 }
 
 // maxCachedSamples is the maximum number of cached samples. Each takes a few kilobytes.
@@ -35,7 +36,9 @@ type HeadIdentifier interface {
 
 // NewSampleCache returns an empty cache.
 func NewSampleCache() *SampleCache {
-	return &SampleCache{lru.New[string, sampledHead](maxCachedSamples)}
+	return &SampleCache{
+		lru.New[string, sampledHead](maxCachedSamples), lru.New[footerKey, cachedFooter](maxCachedFooterBytes),
+	}
 }
 
 // key returns the cache key for a file that is read with the given options, or "" if its sample

@@ -38,11 +38,11 @@ const maxStateCacheBytes = 256 << 20
 // NodeConfig returns cfg.Node with the functions that run queries and continuous jobs, but without
 // client protocols.
 func (cfg Config) NodeConfig() node.Config {
-	n, ranges := cfg.Node, connect.NewSplitRanges()
+	n, ranges, footers := cfg.Node, connect.NewSplitRanges(), connect.NewSampleCache()
 	states := state.NewCache(int64(cfg.Node.Governor.CacheBytes(maxStateCacheBytes)))
 	n.Opener = func(files *sdfs.Store, g *dag.Graph) queryjobs.Opener {
 		return places.NewWorkerOpener(files, g, cfg.AllowPrograms).RememberRanges(ranges).CacheState(states).
-			Reach(cfg.External)
+			CacheFooters(footers).Reach(cfg.External)
 	}
 	n.Streams, n.StreamFiles = cfg.runContinuousJob, filesOfJob
 	if cfg.External != nil {

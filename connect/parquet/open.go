@@ -39,32 +39,45 @@ func Open(ctx context.Context, in scan.Input, display string, o connect.Options)
 	if err := ctx.Err(); err != nil {
 		return nil, context.Cause(ctx)
 	}
-	f, err := meta.ReadFile(footer)
+	s := &Source{in: in, display: display}
+	decoded, err := o.Samples.DecodedFooter(footer, in.Size(), s.decodeFooter)
 	if err != nil {
-		return nil, damaged(display, "the footer is damaged: "+err.Error())
+		return nil, err
 	}
-	if f.Encrypted {
-		return nil, encrypted(display)
+	if s.fileLayout == nil { // the layout is from the cache
+		s.fileLayout = decoded.(*fileLayout)
+		if s.cols, s.leaves, err = newTree(s.elements); err != nil {
+			return nil, damaged(display, err.Error())
+		}
 	}
-	cols, leaves, err := newTree(f.Schema)
-	if err != nil {
-		return nil, damaged(display, err.Error())
-	}
-	s := &Source{in: in, display: display, cols: cols, leaves: leaves, orders: f.Orders, createdBy: f.CreatedBy}
-	names := make([]string, len(cols))
-	for i, c := range cols {
+	names := make([]string, len(s.cols))
+	for i, c := range s.cols {
 		names[i] = c.name
 	}
 	for i, name := range infer.UsableNames(names) {
-		s.schema = append(s.schema, types.Field{Name: name, Type: cols[i].typ})
-	}
-	if err := s.listGroups(f); err != nil {
-		return nil, err
+		s.schema = append(s.schema, types.Field{Name: name, Type: s.cols[i].typ})
 	}
 	if err := s.override(o); err != nil {
 		return nil, connect.WithFile(err, display)
 	}
 	return s, nil
+}
+
+// decodeFooter decodes and validates a footer. It sets the layout and the columns of s, and returns
+// the layout.
+func (s *Source) decodeFooter(footer []byte) (any, error) {
+	f, err := meta.ReadFile(footer)
+	if err != nil {
+		return nil, damaged(s.display, "the footer is damaged: "+err.Error())
+	}
+	if f.Encrypted {
+		return nil, encrypted(s.display)
+	}
+	if s.cols, s.leaves, err = newTree(f.Schema); err != nil {
+		return nil, damaged(s.display, err.Error())
+	}
+	s.fileLayout = &fileLayout{elements: f.Schema, orders: f.Orders, createdBy: f.CreatedBy}
+	return s.fileLayout, s.listGroups(f)
 }
 
 func damaged(display, msg string) error {

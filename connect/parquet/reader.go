@@ -87,6 +87,12 @@ func (r *reader) Next() (b *connect.Batch, err error) {
 		if r.ctx.Err() != nil {
 			return nil, context.Cause(r.ctx)
 		}
+		if r.cur == nil && r.scan.Extremes && r.next < r.end {
+			if b := r.extremesOf(&r.src.groups[r.next]); b != nil {
+				r.next++
+				return b, nil
+			}
+		}
 		if r.cur == nil {
 			if err := r.openGroup(); err != nil {
 				return nil, err

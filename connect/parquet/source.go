@@ -21,22 +21,29 @@ import (
 
 // Source reads one Parquet file. It implements connect.Source.
 type Source struct {
+	*fileLayout
 	in        scan.Input
 	display   string
 	cols      []*node
 	leaves    []*leaf
 	schema    types.Schema
 	recast    []bool // columns that are cast to a different type
-	groups    []group
-	orders    []bool
-	createdBy string
 	values    sync.Once
 	hasValues []bool // indexed by leaf; initialized by values.Do
-	spread    sync.Once
-	spreads   []valueExtent // indexed by leaf; initialized by spread.Do
 	sifted    filterPayoff
 	pools     recycle.Pools // buffer pools shared by the readers
 	readers   atomic.Int64  // number of open readers
+}
+
+// A fileLayout holds everything that depends only on a file's footer and size. Sources share it
+// through connect.SampleCache, so it must not be modified after the file is opened.
+type fileLayout struct {
+	elements  []meta.Element
+	groups    []group
+	orders    []bool
+	createdBy string
+	spread    sync.Once
+	spreads   []valueExtent // indexed by leaf; initialized by spread.Do
 }
 
 // filterPayoff tracks, across all readers, whether evaluating conditions before reading the other

@@ -24,7 +24,8 @@ type WorkerOpener struct {
 	batch    storeTransaction
 	programs bool
 
-	stateCache *state.Cache // may be nil
+	stateCache *state.Cache         // may be nil
+	footers    *connect.SampleCache // may be nil
 }
 
 // Graph is the part of a stage graph that a WorkerOpener needs.
@@ -40,6 +41,12 @@ func NewWorkerOpener(files *sdfs.Store, g Graph, programs bool) *WorkerOpener {
 // server share.
 func (o *WorkerOpener) RememberRanges(r *connect.SplitRanges) *WorkerOpener {
 	o.store.ranges = r
+	return o
+}
+
+// CacheFooters makes Parquet sources use the given cache, which all graphs on a server share.
+func (o *WorkerOpener) CacheFooters(c *connect.SampleCache) *WorkerOpener {
+	o.footers = c
 	return o
 }
 
@@ -66,6 +73,9 @@ func (o *WorkerOpener) OpenSource(ctx context.Context, path string, options conn
 	}
 	if names, _ := o.seen.matchedFiles(path); len(names) == 0 {
 		return nil, &connect.Error{File: path, Msg: "the query plan lists no files for this path"}
+	}
+	if options.Format == "parquet" {
+		options.Samples = o.footers
 	}
 	_, src, err := Open(ctx, p, path, options)
 	return src, err

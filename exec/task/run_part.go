@@ -265,7 +265,9 @@ func (r *execution) prepare(ctx context.Context) error {
 				if first != nil {
 					q.setTopK(first, func(ctx context.Context) { r.findTopKBound(ctx, st, i, q) })
 				}
-				q.scan.Count = len(s.Columns) == 0 && s.Filter == nil && isOnlyCounted(st, i)
+				if a := aggregateAfter(st, i); a != nil && s.Filter == nil {
+					q.scan.Count, q.scan.Extremes = len(s.Columns) == 0 && a.OnlyCountsRows(), a.OnlyNeedsExtremes()
+				}
 				queues[i] = q
 				// All parts find the same splits, so only one part adds them to the statistics.
 				if r.part.isLocal(st.ID, 0) {
@@ -277,15 +279,15 @@ func (r *execution) prepare(ctx context.Context) error {
 	return nil
 }
 
-// isOnlyCounted reports whether an operator's rows go only to an aggregate that counts them.
-func isOnlyCounted(st *dag.Stage, at int) bool {
+// aggregateAfter returns the aggregate that directly receives an operator's rows, or nil.
+func aggregateAfter(st *dag.Stage, at int) *dag.Aggregate {
 	for _, o := range st.Ops {
 		if slices.Contains(o.Inputs, at) {
-			a, ok := o.Spec.(*dag.Aggregate)
-			return ok && a.OnlyCountsRows()
+			a, _ := o.Spec.(*dag.Aggregate)
+			return a
 		}
 	}
-	return false
+	return nil
 }
 
 func (r *execution) newSplits(stage, op int) func([]connect.Split, bool) Splits {

@@ -45,6 +45,20 @@ func (s *Aggregate) OnlyCountsRows() bool {
 	return len(s.Keys) == 0 && !s.Mode.ReadsStates()
 }
 
+// OnlyNeedsExtremes reports whether the aggregate needs only the minimum and the maximum of its
+// input columns.
+func (s *Aggregate) OnlyNeedsExtremes() bool {
+	for _, agg := range s.Aggs {
+		if agg.Fn != "min" && agg.Fn != "max" || len(agg.Inputs()) != 1 || agg.Filter != nil {
+			return false
+		}
+		if _, isColumn := agg.Args[0].(*expr.Column); !isColumn {
+			return false
+		}
+	}
+	return len(s.Keys) == 0 && !s.Mode.ReadsStates()
+}
+
 func (s *Aggregate) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
 	if len(s.Names) != len(s.Keys)+len(s.Aggs) {
 		return nil, fmt.Errorf("got %d names for %d columns", len(s.Names), len(s.Keys)+len(s.Aggs))

@@ -152,6 +152,7 @@ type Statistics struct {
 	Nulls          int64  // -1 if unknown
 	NaNs           int64  // -1 if unknown
 	MaxExact       bool
+	Inexact        bool // the writer has declared that a bound may not occur in the data
 }
 
 // Page types.

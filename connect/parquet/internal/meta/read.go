@@ -175,6 +175,9 @@ func readStatistics(r *thrift.Reader, t thrift.Type, s *Statistics) {
 			s.Min = r.Bytes(t)
 		case 7:
 			s.MaxExact = r.Bool(t)
+			s.Inexact = s.Inexact || !s.MaxExact
+		case 8:
+			s.Inexact = !r.Bool(t) || s.Inexact
 		case 9:
 			s.NaNs = r.Int(t)
 		default:
