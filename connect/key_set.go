@@ -19,21 +19,28 @@ const (
 
 // NewKeySet returns a set of the keys, whose range is [least, most]. It returns nil if they fill
 // nearly all of that range, so that the set would exclude little.
-func NewKeySet(keys []int64, least, most int64) *KeySet {
-	span := uint64(most) - uint64(least)
-	if span >= max(minExactBits, 2*bloomBitsPerKey*uint64(len(keys))) {
-		wordBits := bits.Len(uint(len(keys)*bloomBitsPerKey/64) | 1)
+func NewKeySet(least, most int64, keys ...[]int64) *KeySet {
+	span, count := uint64(most)-uint64(least), 0
+	for _, some := range keys {
+		count += len(some)
+	}
+	if span >= max(minExactBits, 2*bloomBitsPerKey*uint64(count)) {
+		wordBits := bits.Len(uint(count*bloomBitsPerKey/64) | 1)
 		s := &KeySet{words: make([]uint64, 1<<wordBits), shift: uint(64 - wordBits)}
-		for _, k := range keys {
-			word, mask := s.bloomBits(k)
-			s.words[word] |= mask
+		for _, some := range keys {
+			for _, k := range some {
+				word, mask := s.bloomBits(k)
+				s.words[word] |= mask
+			}
 		}
 		return s
 	}
 	s := &KeySet{words: make([]uint64, span/64+2), least: least} // the last word stays empty
-	for _, k := range keys {
-		at := uint64(k - least)
-		s.words[at/64] |= 1 << (at % 64)
+	for _, some := range keys {
+		for _, k := range some {
+			at := uint64(k - least)
+			s.words[at/64] |= 1 << (at % 64)
+		}
 	}
 	distinct := 0
 	for _, w := range s.words {

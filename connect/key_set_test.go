@@ -26,7 +26,7 @@ func TestKeySet(t *testing.T) {
 		keys := values[:1000]
 		values = append(values, math.MinInt64, math.MaxInt64, 0, slices.Min(keys)-1, slices.Max(keys)+1)
 		keep := slices.Repeat([]bool{true}, len(values))
-		connect.ClearAbsent(connect.NewKeySet(keys, slices.Min(keys), slices.Max(keys)), values, keep)
+		connect.ClearAbsent(connect.NewKeySet(slices.Min(keys), slices.Max(keys), keys), values, keep)
 		extras := 0
 		for i, v := range values {
 			if isKey := slices.Contains(keys, v); isKey && !keep[i] {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/expr/vec/simd"
 )
 
 // applyCondition clears matches[i] for each row that does not satisfy the condition. If it cannot
@@ -65,7 +66,11 @@ func applyToNumbers(a arrow.Array, c connect.Condition, matches []bool) bool {
 func applyToIntegers[T int8 | int16 | int32 | int64](vals []T, c connect.Condition, want int64, matches []bool) {
 	if c.Keys != nil {
 		connect.ClearAbsent(c.Keys, vals, matches)
-	} else {
+		return
+	}
+	// The bounds are much cheaper than the comparisons, and often decide the whole batch.
+	least, most := simd.Bounds(vals[:len(matches)])
+	if !satisfies(c.Op, cmp.Compare(int64(least), want)) || !satisfies(c.Op, cmp.Compare(int64(most), want)) {
 		compareAll(vals, c.Op, want, matches)
 	}
 }

@@ -31,6 +31,7 @@ func (gr *groupReader) readFilter(arrs []arrow.Array, n int, first int64) (rows 
 			where = append(where, c)
 		}
 	}
+	where = withoutImpliedBounds(where)
 	if len(where) == 0 {
 		return nil, nil
 	}
@@ -70,6 +71,19 @@ func (gr *groupReader) readFilter(arrs []arrow.Array, n int, first int64) (rows 
 	}
 	sifted.record(rows != nil)
 	return rows, nil
+}
+
+// withoutImpliedBounds removes the upper bound that follows a set of keys, since it would exclude
+// few further rows.
+func withoutImpliedBounds(where []connect.Condition) []connect.Condition {
+	hasKeys := -1 // the column of the previous condition, if that has a set of keys
+	return slices.DeleteFunc(where, func(c connect.Condition) bool {
+		isImplied := c.Op == connect.LessEqual && c.Index == hasKeys
+		if hasKeys = -1; c.Keys != nil {
+			hasKeys = c.Index
+		}
+		return isImplied
+	})
 }
 
 // omitRows reduces the arrays, which hold the given rows, to the kept positions. It returns the

@@ -59,12 +59,8 @@ func Hash(a arrow.Array, out []uint64, combine bool) {
 		return
 	}
 	hashValues(a, out)
-	if v := ValidityOf(a); !v.None() {
-		for i := range out {
-			if v.Null(i) {
-				out[i] = HashNull
-			}
-		}
+	for i := range ValidityOf(a).NullRows(len(out)) {
+		out[i] = HashNull
 	}
 }
 

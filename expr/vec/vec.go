@@ -9,6 +9,8 @@ package vec
 
 import (
 	"encoding/binary"
+	"iter"
+	"math/bits"
 	"unsafe"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -98,6 +100,47 @@ func (v Validity) Null(i int) bool {
 
 // Valid reports whether row i is not NULL.
 func (v Validity) Valid(i int) bool { return !v.Null(i) }
+
+// From returns the validity of the rows from the given one onward.
+func (v Validity) From(row int) Validity {
+	if v.bits != nil {
+		v.off += row
+	}
+	return v
+}
+
+// NullRows yields the NULL rows among the first n, in ascending order. It is much faster than
+// testing each row if there are few.
+func (v Validity) NullRows(n int) iter.Seq[int] {
+	return func(yield func(int) bool) {
+		for from := 0; from < n && !v.None(); from += nullWordRows {
+			for word := v.nullWord(from, n); word != 0; word &= word - 1 {
+				if !yield(from + bits.TrailingZeros64(word)) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// nullWordRows is the number of bits that eight bytes hold at any bit offset.
+const nullWordRows = 56
+
+// nullWord returns a bit for each NULL among up to nullWordRows rows in [from, n).
+func (v Validity) nullWord(from, n int) uint64 {
+	rows := uint64(1)<<min(n-from, nullWordRows) - 1
+	if v.bits == nil {
+		return rows
+	}
+	at := from + v.off
+	var word [8]byte
+	if rest := v.bits[at>>3:]; len(rest) >= len(word) {
+		word = [8]byte(rest)
+	} else {
+		copy(word[:], rest)
+	}
+	return ^binary.LittleEndian.Uint64(word[:]) >> (at & 7) & rows
+}
 
 // ClearNulls sets keep[i] to false for each NULL row.
 func (v Validity) ClearNulls(keep []bool) {

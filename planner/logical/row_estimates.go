@@ -32,6 +32,9 @@ func NewSizes(plan *Sink) *Sizes {
 	return s
 }
 
+// AddShared registers a shared table that was added to the plan after NewSizes was called.
+func (s *Sizes) AddShared(id int, input Node) { s.shared[id] = input }
+
 // Rows returns the estimated number of rows that n produces.
 func (s *Sizes) Rows(n Node) float64 {
 	if n == nil {

@@ -25,7 +25,7 @@ type Rule struct {
 // after an upgrade.
 var boundedRules = []string{
 	"outer-to-inner", "constant-keys", "filter-shared", "delay-outer-joins", "offset-keys", "case-to-filter",
-	"dependent-keys", "shifted-sums", "roll-up", "aggregate-early",
+	"dependent-keys", "shifted-sums", "roll-up", "aggregate-early", "push-scalar", "reduce-build", "existence-joins",
 }
 
 // DisabledForStreams returns the given set of disabled rules, plus those that apply only to bounded
@@ -55,12 +55,15 @@ func Rules() []Rule {
 		{"filter-shared", filterShared},
 		{"mark-joins", markJoins},
 		{"push-semi", pushSemi},
+		{"push-scalar", pushScalarSubqueries},
 		{"delay-outer-joins", delayOuterJoins},
 		{"join-order", joinOrder},
 		{"offset-keys", offsetKeys},
+		{"reduce-build", reduceBuildSides},
 		{"order-conditions", orderConditions},
 		{"top-k", topK},
 		{"prune-columns", pruneColumns},
+		{"existence-joins", existenceJoins},
 		{"nested-fields", nestedFields},
 		{"case-to-filter", caseToFilter},
 		{"dependent-keys", dependentKeys},

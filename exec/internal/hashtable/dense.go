@@ -211,14 +211,15 @@ func findDense[T int8 | int16 | int32 | int64, G int32 | uint32](d *denseKeyTabl
 		findSparse(&d.sparse, v, null, out)
 		return
 	}
-	groups, low, none := d.groups.V[1:], uint64(d.low), null.None()
-	for i := range out {
+	groups, low := d.groups.V[1:], uint64(d.low)
+	for i, value := range v[:len(out)] {
 		g := uint32(0)
-		if !none && null.Null(i) {
-			g = d.groups.V[0]
-		} else if at := uint64(int64(v[i])) - low; at < uint64(len(groups)) {
+		if at := uint64(int64(value)) - low; at < uint64(len(groups)) {
 			g = groups[at]
 		}
 		out[i] = G(g - 1)
+	}
+	for i := range null.NullRows(len(out)) {
+		out[i] = G(d.groups.V[0] - 1)
 	}
 }

@@ -91,12 +91,8 @@ func (w *keyWords) writeWords(from, n int) (to int) {
 		default:
 			w.long = c.text.Words(dst, w.width, from, to) || w.long
 		}
-		if !c.null.None() {
-			for r := from; r < to; r++ {
-				if c.null.Null(r) {
-					clear(dst[(r-from)*w.width:][:c.width])
-				}
-			}
+		for r := range c.null.From(from).NullRows(to - from) {
+			dst[r*w.width], dst[r*w.width+c.width-1] = 0, 0
 		}
 	}
 	return to

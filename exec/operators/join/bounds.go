@@ -25,14 +25,15 @@ const maxRowsForKeySet = 1 << 20
 type keyBoundsBuilder struct {
 	*KeyBounds
 	from, to int64
-	keys     []int64 // nil once there are too many
+	keys     [][]int64 // by batch; nil once there are too many
+	count    int       // total number of keys
 }
 
 // SetKeyBounds makes the join set the bounds once it has read its build side. The join must receive
 // the entire build side. SetKeyBounds must be called before Open.
 func (j *Join) SetKeyBounds(bounds []*KeyBounds) {
 	for _, b := range bounds {
-		j.keyBounds = append(j.keyBounds, keyBoundsBuilder{b, math.MaxInt64, math.MinInt64, []int64{}})
+		j.keyBounds = append(j.keyBounds, keyBoundsBuilder{b, math.MaxInt64, math.MinInt64, [][]int64{}, 0})
 	}
 }
 
@@ -46,10 +47,11 @@ func (j *Join) recordKeys(keys []arrow.Array) {
 			from, to = math.MinInt64, math.MaxInt64
 		}
 		r.from, r.to = min(r.from, from), max(r.to, to)
-		if !ok || r.keys == nil || len(r.keys)+column.Len() > maxRowsForKeySet {
-			r.keys = nil
+		if !ok || r.keys == nil || r.count+column.Len() > maxRowsForKeySet {
+			r.keys, r.count = nil, 0
 			continue
 		}
+		r.count += column.Len()
 		switch column.DataType().ID() {
 		case arrow.INT8:
 			r.keys = appendKeys[int8](r.keys, column)
@@ -63,20 +65,20 @@ func (j *Join) recordKeys(keys []arrow.Array) {
 	}
 }
 
-func appendKeys[T int8 | int16 | int32 | int64](keys []int64, column arrow.Array) []int64 {
-	null := vec.ValidityOf(column)
+func appendKeys[T int8 | int16 | int32 | int64](batches [][]int64, column arrow.Array) [][]int64 {
+	null, keys := vec.ValidityOf(column), make([]int64, 0, column.Len())
 	for i, v := range vec.Values[T](column) {
 		if null.Valid(i) {
 			keys = append(keys, int64(v))
 		}
 	}
-	return keys
+	return append(batches, keys)
 }
 
 // recordedKeyBytes returns the memory that recordKeys holds.
 func (j *Join) recordedKeyBytes() (n int64) {
 	for _, r := range j.keyBounds {
-		n += 8 * int64(cap(r.keys))
+		n += 8 * int64(r.count)
 	}
 	return n
 }
@@ -85,7 +87,7 @@ func (j *Join) recordedKeyBytes() (n int64) {
 func (j *Join) dropRecordedKeys() {
 	for i := range j.keyBounds {
 		if len(j.keyBounds[i].keys) > 0 {
-			j.keyBounds[i].keys = nil
+			j.keyBounds[i].keys, j.keyBounds[i].count = nil, 0
 		}
 	}
 }
@@ -98,7 +100,7 @@ func (j *Join) publishKeyBounds() {
 			continue
 		}
 		if r.keys != nil {
-			r.Least.SetKeys(connect.NewKeySet(r.keys, r.from, r.to))
+			r.Least.SetKeys(connect.NewKeySet(r.from, r.to, r.keys...))
 		}
 		r.Least.Tighten(r.from)
 		r.Most.Tighten(r.to)

@@ -16,16 +16,17 @@ import (
 // unless that key is compared null-safely. Rows that cannot match are stored only if the join emits
 // unmatched build rows.
 type buildSide struct {
-	env     *op.Env
-	table   *hashtable.Table
-	buffer  rowstore.Buffer
-	group   []int32 // group of each stored row; freed by the finish method
-	columns []arrow.Array
-	from    []int32 // start of each group in the order slice
-	order   []int32 // row indexes, sorted by group
-	single  bool    // every group has exactly one row
-	matched []bool  // whether each row has matched, if tracked
-	seen    int     // rows that were indexed by key but not stored
+	env           *op.Env
+	table         *hashtable.Table
+	buffer        rowstore.Buffer
+	group         [][]int32 // group of each stored row, by batch; freed by the finish method
+	columns       []arrow.Array
+	from          []int32 // start of each group in the order slice
+	order         []int32 // row indexes, sorted by group
+	single        bool    // every group has exactly one row
+	matched       []bool  // whether each row has matched, if tracked
+	groupRowCount int     // total length of the group slices
+	seen          int     // rows that were indexed by key but not stored
 }
 
 func (t *buildSide) open(env *op.Env) {
@@ -37,7 +38,7 @@ func (t *buildSide) open(env *op.Env) {
 func (t *buildSide) rowCount() int { return t.seen + t.buffer.Len() }
 
 func (t *buildSide) bytes() int64 {
-	return t.table.Bytes() + t.buffer.Bytes() + 4*int64(cap(t.group)+cap(t.from)+cap(t.order)) + int64(cap(t.matched))
+	return t.table.Bytes() + t.buffer.Bytes() + 4*int64(t.groupRowCount+cap(t.from)+cap(t.order)) + int64(cap(t.matched))
 }
 
 // add adds the selected rows of b with the given keys. If the keep flag is false, only the keys are
@@ -83,7 +84,7 @@ func (t *buildSide) add(b *op.Batch, keys []arrow.Array, nullSafe []bool, keep, 
 		t.seen += len(rows)
 		return nil
 	}
-	t.group = append(t.group, groups...)
+	t.group, t.groupRowCount = append(t.group, groups), t.groupRowCount+len(groups)
 	for i, r := range rows {
 		rows[i] = b.Row(int(r))
 	}
@@ -127,9 +128,11 @@ func (t *buildSide) finish() (err error) {
 	}
 	t.table.Seal()
 	t.from = make([]int32, t.table.Len()+1)
-	for _, g := range t.group {
-		if g != hashtable.NotFound {
-			t.from[g+1]++
+	for _, groups := range t.group {
+		for _, g := range groups {
+			if g != hashtable.NotFound {
+				t.from[g+1]++
+			}
 		}
 	}
 	for g := range t.table.Len() {
@@ -137,13 +140,17 @@ func (t *buildSide) finish() (err error) {
 	}
 	next := append([]int32(nil), t.from...)
 	t.order = make([]int32, t.from[t.table.Len()])
-	for r, g := range t.group {
-		if g != hashtable.NotFound {
-			t.order[next[g]] = int32(r)
-			next[g]++
+	row := int32(0)
+	for _, groups := range t.group {
+		for _, g := range groups {
+			if g != hashtable.NotFound {
+				t.order[next[g]] = row
+				next[g]++
+			}
+			row++
 		}
 	}
-	t.group = nil
+	t.group, t.groupRowCount = nil, 0
 	t.single = len(t.order) == t.table.Len() && t.maxGroupSize() == 1
 	return nil
 }
@@ -174,11 +181,9 @@ func (t *buildSide) trackMatches() { t.matched = make([]bool, t.buffer.Len()) }
 func (t *buildSide) findGroups(keys []arrow.Array, n int, nullSafe []bool, out []int32) {
 	t.table.Find(keys, n, out)
 	for i, k := range keys {
-		if null := vec.ValidityOf(k); !nullSafe[i] && !null.None() {
-			for r := range n {
-				if null.Null(r) {
-					out[r] = hashtable.NotFound
-				}
+		if !nullSafe[i] {
+			for r := range vec.ValidityOf(k).NullRows(n) {
+				out[r] = hashtable.NotFound
 			}
 		}
 	}

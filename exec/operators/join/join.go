@@ -225,6 +225,12 @@ func (j *Join) probeBatch(ctx context.Context, b *op.Batch, out op.Output) (op.F
 		}
 		return j.emitProbeRows(ctx, b, keys, out)
 	}
+	if index == nil && !j.spec.Kind.Pairs() && !j.build.single {
+		if err := j.findFirstMatches(ctx, b, cond); err != nil {
+			return op.Enough, err
+		}
+		return j.emitProbeRows(ctx, b, keys, out)
+	}
 	return j.findPairs(ctx, b, keys, index, cond, out)
 }
 
