@@ -21,6 +21,13 @@ type FirstRowsSpec struct {
 	Added int // if nonzero, a column that the operator must add for this spec to apply
 }
 
+// A bufferingOperator is an operator that holds its input rows until the input ends.
+type bufferingOperator interface {
+	op.Operator
+	// Buffer returns the rows that are in memory. The caller may remove rows between calls to Push.
+	Buffer() *rowstore.Buffer
+}
+
 // KeepFirstRows wraps a sorting operator so that, before sorting, it drops rows that cannot be
 // among the first f.Most rows of their key. It returns the operator unchanged if the sort keys do
 // not order the rows within a key, or if f.Most is large.
@@ -46,8 +53,9 @@ type firstRowsFilter struct {
 	account *op.Account
 	table   *hashtable.Table
 	best    vec.ZeroedSlice[uint64] // a min-heap of each key's best prefixes, stored inverted; 0 marks an empty entry
+	groups  []uint32
 	seen    int
-	passed  int
+	pruneAt int // the number of buffered rows at which they are filtered again
 	off     bool
 }
 
@@ -68,7 +76,11 @@ func (f *firstRowsOperator) Push(ctx context.Context, input int, b *op.Batch, ou
 	if err != nil {
 		return op.Enough, err
 	}
-	return f.Operator.Push(ctx, input, some, out)
+	flow, err := f.Operator.Push(ctx, input, some, out)
+	if sort, ok := f.Operator.(bufferingOperator); ok && err == nil {
+		err = f.rows.prune(sort.Buffer())
+	}
+	return flow, err
 }
 
 // Close implements op.Operator.
@@ -81,8 +93,13 @@ func (f *firstRowsFilter) open(env *op.Env) {
 	f.env, f.account, f.table = env, env.Memory.Account("first rows"), hashtable.New(env.Alloc, nil)
 }
 
-// sampledRowsOfFilter is how often, in rows, the filter checks whether it is still effective.
-const sampledRowsOfFilter = 1 << 20
+const (
+	// minPrunedRows is the number of buffered rows below which pruning is not worth its cost.
+	minPrunedRows = 1 << 16
+	// sampledRowsOfFilter is the number of rows after which the filter is turned off if it has kept
+	// most of them.
+	sampledRowsOfFilter = 1 << 20
+)
 
 // filterBatch returns b restricted to the rows that may be needed.
 func (f *firstRowsFilter) filterBatch(b *op.Batch) (*op.Batch, error) {
@@ -90,41 +107,71 @@ func (f *firstRowsFilter) filterBatch(b *op.Batch) (*op.Batch, error) {
 	if f.off || b.Len() == 0 {
 		return b, nil
 	}
-	keys, err := b.DenseColumns(f.env.Alloc, f.By)
-	if err != nil {
-		return nil, err
-	}
-	groups := make([]uint32, b.Len())
-	err = f.table.Insert(keys, b.Len(), groups)
-	vec.ReleaseAll(keys)
+	prefix, err := f.findGroups(b)
 	if err != nil {
 		return nil, err
 	}
 	f.best.Resize(f.env.Alloc, f.table.Len()*f.most)
-	prefix := sorter.Prefixes(b.Cols[f.sort.Column], vec.SortOrder{Desc: f.sort.Desc, NullsFirst: f.sort.NullsFirst})
-	some := *b
-	some.Sel = make([]int32, 0, len(groups)/4)
-	for i, g := range groups {
-		row := b.Row(i)
-		place, heap := ^prefix(row), f.best.V[int(g)*f.most:][:f.most]
-		if place < heap[0] {
-			continue
-		}
-		some.Sel = append(some.Sel, row)
-		if place > heap[0] {
+	// Going backward is cheaper if the latest rows of a log are wanted, and no slower otherwise.
+	for i, g := range slices.Backward(f.groups) {
+		if place, heap := ^prefix(b.Row(i)), f.best.V[int(g)*f.most:][:f.most]; place > heap[0] {
 			replaceHeapMinimum(heap, place)
 		}
 	}
-	f.seen, f.passed = f.seen+len(groups), f.passed+len(some.Sel)
-	useless := f.seen > sampledRowsOfFilter && f.passed > f.seen/2
-	if f.seen > sampledRowsOfFilter {
-		f.seen, f.passed = 0, 0
-	}
-	if useless || rowstore.AccountAndCheckSpill(f.env, f.account, f.table.Bytes()+f.best.Bytes()) {
-		f.off = true
+	some := *b
+	some.Sel = f.candidates(b, prefix)
+	f.seen += b.Len()
+	if rowstore.AccountAndCheckSpill(f.env, f.account, f.table.Bytes()+f.best.Bytes()) {
 		f.close()
 	}
 	return &some, nil
+}
+
+// findGroups sets f.groups for the rows of b, and returns the prefix function of their sort key.
+func (f *firstRowsFilter) findGroups(b *op.Batch) (prefix func(row int32) uint64, err error) {
+	keys, err := b.DenseColumns(f.env.Alloc, f.By)
+	if err != nil {
+		return nil, err
+	}
+	defer vec.ReleaseAll(keys)
+	f.groups = vec.Scratch(f.groups, b.Len())
+	order := vec.SortOrder{Desc: f.sort.Desc, NullsFirst: f.sort.NullsFirst}
+	return sorter.Prefixes(b.Cols[f.sort.Column], order), f.table.Insert(keys, b.Len(), f.groups)
+}
+
+// candidates returns the rows of b that are not known to have enough rows of their key before them.
+func (f *firstRowsFilter) candidates(b *op.Batch, prefix func(row int32) uint64) []int32 {
+	rows := make([]int32, 0, len(f.groups)/4)
+	for i, g := range f.groups {
+		if row := b.Row(i); ^prefix(row) >= f.best.V[int(g)*f.most] {
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}
+
+// prune removes the buffered rows that later rows have displaced. It does so each time the buffer
+// has doubled, so the total cost is linear.
+func (f *firstRowsFilter) prune(buffer *rowstore.Buffer) error {
+	if f.off || buffer.Len() < max(f.pruneAt, minPrunedRows) {
+		return nil
+	}
+	if buffer.Len() >= 2*f.table.Len()*f.most { // otherwise there may be little to remove
+		err := buffer.Filter(func(b *op.Batch) ([]int32, error) {
+			prefix, err := f.findGroups(b)
+			if err != nil {
+				return nil, err
+			}
+			return f.candidates(b, prefix), nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	if f.pruneAt = 2 * buffer.Len(); f.seen > sampledRowsOfFilter && buffer.Len() > f.seen/4*3 {
+		f.close()
+	}
+	return nil
 }
 
 // replaceHeapMinimum replaces the root of a min-heap with v.
@@ -144,7 +191,9 @@ func replaceHeapMinimum(heap []uint64, v uint64) {
 	}
 }
 
+// close frees the filter's memory. All later rows pass.
 func (f *firstRowsFilter) close() {
+	f.off = true
 	if f.table != nil {
 		f.table.Release()
 		f.best.Release(f.env.Alloc)

@@ -49,6 +49,9 @@ func (s *Sort) Push(ctx context.Context, _ int, b *op.Batch, _ op.Output) (op.Fl
 	return op.More, nil
 }
 
+// Buffer returns the rows that are in memory, for KeepFirstRows.
+func (s *Sort) Buffer() *rowstore.Buffer { return &s.buffer }
+
 // sortedRows returns the buffered columns and the row indexes in sort order.
 func (s *Sort) sortedRows(ctx context.Context) ([]arrow.Array, []int32, error) {
 	cols, err := s.buffer.Merge()
@@ -82,6 +85,10 @@ func (s *Sort) Finish(ctx context.Context, _ int, out op.Output) error {
 	}
 	gone := s.env.Sorts.Start(s.buffer.Len())
 	defer gone(s.buffer.Len())
+	defer func() { // free the rows before the next operator finishes
+		s.buffer.Release()
+		_ = s.account.Set(0) // shrinking cannot fail
+	}()
 	cols, rows, err := s.sortedRows(ctx)
 	if err != nil || cols == nil {
 		return err

@@ -42,7 +42,8 @@ func Take(mem memory.Allocator, a arrow.Array, idx []int32) (arrow.Array, error)
 		return finish(dt, len(idx), nulls, []*memory.Buffer{valid, takeBits(mem, a, idx)}, nil), nil
 	case arrow.STRING_VIEW, arrow.BINARY_VIEW:
 		// The data buffers are shared, so each needs another reference.
-		bufs := append([]*memory.Buffer{valid, takeWidth[[16]byte](mem, a, idx)}, a.Data().Buffers()[2:]...)
+		views := takeWidth[[16]byte](mem, a, idx)
+		bufs := appendUsedBuffers([]*memory.Buffer{valid, views}, cast[view](views.Bytes())[:len(idx)], a.Data().Buffers()[2:])
 		for _, b := range bufs[2:] {
 			if b != nil {
 				b.Retain()
@@ -69,6 +70,31 @@ func Take(mem memory.Allocator, a arrow.Array, idx []int32) (arrow.Array, error)
 		return nil, fmt.Errorf("cannot gather rows of Arrow type %s", dt)
 	}
 	return finish(dt, len(idx), nulls, []*memory.Buffer{valid, buf}, nil), nil
+}
+
+// appendUsedBuffers appends the data buffers of the views to dst. If there are many, as in a merged
+// column, it omits those that no view uses and renumbers the others. Otherwise every batch that is
+// taken from the column would carry them all.
+func appendUsedBuffers(dst []*memory.Buffer, views []view, data []*memory.Buffer) []*memory.Buffer {
+	const few = 32
+	if len(data) <= few {
+		return append(dst, data...)
+	}
+	first, numbers := len(dst), make([]int32, len(data)) // the new number plus 1, or 0 if unused
+	for i := range views {
+		switch v := &views[i]; {
+		case v.size <= inlineMax:
+		case uint(v.buf) >= uint(len(data)): // only a NULL can have such a view
+			*v = view{}
+		default:
+			if numbers[v.buf] == 0 {
+				dst = append(dst, data[v.buf])
+				numbers[v.buf] = int32(len(dst) - first)
+			}
+			v.buf = numbers[v.buf] - 1
+		}
+	}
+	return dst
 }
 
 func takeWidth[T FixedWidth](mem memory.Allocator, a arrow.Array, idx []int32) *memory.Buffer {

@@ -107,6 +107,26 @@ func (r *Buffer) Keep(rows []int32) error {
 	return nil
 }
 
+// Filter keeps the rows of each chunk that the keep function returns.
+func (r *Buffer) Filter(keep func(chunk *op.Batch) ([]int32, error)) error {
+	old := *r
+	defer old.Release()
+	*r = Buffer{mem: r.mem}
+	for i, cols := range old.chunks {
+		chunk := &op.Batch{Cols: cols, Rows: cols[0].Len(), Split: -1}
+		rows, err := keep(chunk)
+		if err == nil && len(rows) > 0 {
+			err = r.AddRows(chunk, rows)
+		}
+		if err != nil {
+			return err
+		}
+		vec.ReleaseAll(cols) // release each chunk at once, to keep the peak low
+		old.chunks[i] = nil
+	}
+	return nil
+}
+
 // Release frees all rows. The buffer can be used again.
 func (r *Buffer) Release() {
 	for _, c := range r.chunks {

@@ -5,7 +5,9 @@ import (
 	"math"
 
 	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/arrow/decimal128"
 
+	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
@@ -43,22 +45,45 @@ func sortPrefixesAfter(same int, a arrow.Array, o vec.SortOrder) func(row int32)
 }
 
 // ValuePrefixes is like Prefixes, but for ascending non-NULL values. It returns nil for a type
-// without prefixes.
+// without prefixes. A value has the same prefix in every layout of its type, so prefixes from
+// different batches can be compared.
 func ValuePrefixes(a arrow.Array) func(int) uint64 {
 	switch a.DataType().ID() {
 	case arrow.INT64, arrow.TIMESTAMP:
-		v := vec.Values[int64](a)
-		return func(i int) uint64 { return uint64(v[i]) ^ 1<<63 }
+		return integerPrefixes(vec.Values[int64](a))
 	case arrow.INT32, arrow.DATE32:
-		v := vec.Values[int32](a)
-		return func(i int) uint64 { return uint64(int64(v[i])) ^ 1<<63 }
+		return integerPrefixes(vec.Values[int32](a))
+	case arrow.INT16:
+		return integerPrefixes(vec.Values[int16](a))
+	case arrow.INT8:
+		return integerPrefixes(vec.Values[int8](a))
+	case arrow.DECIMAL128:
+		v := vec.Values[decimal128.Num](a)
+		return func(i int) uint64 {
+			if vec.IsSmall(v[i]) {
+				return v[i].LowBits() ^ 1<<63
+			}
+			return ^uint64(v[i].HighBits() >> 63) // saturate
+		}
 	case arrow.FLOAT64:
 		v := vec.Values[float64](a)
 		return func(i int) uint64 { return floatPrefix(v[i]) }
-	case arrow.STRING_VIEW, arrow.STRING:
+	case arrow.FLOAT32:
+		v := vec.Values[float32](a)
+		return func(i int) uint64 { return floatPrefix(float64(v[i])) }
+	}
+	if isOrderedByBytes(a) {
 		return textPrefixes(a, 0)
 	}
 	return nil
+}
+
+func isOrderedByBytes(a arrow.Array) bool {
+	return vec.IsText(a.DataType()) && !types.IsJSON(a.DataType())
+}
+
+func integerPrefixes[T int8 | int16 | int32 | int64](v []T) func(int) uint64 {
+	return func(i int) uint64 { return uint64(int64(v[i])) ^ 1<<63 }
 }
 
 func textPrefixes(a arrow.Array, from int) func(int) uint64 {
@@ -70,27 +95,27 @@ func textPrefixes(a arrow.Array, from int) func(int) uint64 {
 	}
 }
 
-// commonPrefixLength returns the length of the longest prefix shared by all strings in a column.
-func commonPrefixLength(a arrow.Array) int {
-	if id := a.DataType().ID(); id != arrow.STRING_VIEW && id != arrow.STRING {
+// commonPrefixLength returns the length of the longest prefix shared by n strings of a column. The
+// row function lists them, and they are known to share the given number of bytes. It returns 0 for
+// a column of another type.
+func commonPrefixLength(a arrow.Array, known, n int, row func(i int) int) int {
+	if !isOrderedByBytes(a) {
 		return 0
 	}
 	r := vec.Strings(a)
 	var first []byte
-	for i := range a.Len() {
-		switch text := r.At(i); {
-		case r.Null(i):
-		case first == nil:
-			first = text
+	found := false
+	for i := 0; i < n && (!found || len(first) > known); i++ {
+		switch at := row(i); {
+		case r.Null(at):
+		case !found:
+			first, found = r.At(at), true
 		default:
-			n := 0
-			for n < len(first) && n < len(text) && first[n] == text[n] {
-				n++
+			text, same := r.At(at), known
+			for same < len(first) && same < len(text) && first[same] == text[same] {
+				same++
 			}
-			first = first[:n]
-		}
-		if first != nil && len(first) == 0 {
-			return 0
+			first = first[:same]
 		}
 	}
 	return len(first)

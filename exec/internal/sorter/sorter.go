@@ -1,6 +1,7 @@
 // Package sorter sorts rows in memory (Sorter) and merges sorted runs from disk (Runs). The
-// in-memory sort is a radix sort on a 64-bit prefix of the first key; it compares full keys only
-// where prefixes are equal.
+// in-memory sort is a radix sort on a 64-bit prefix of the first key. Rows with equal prefixes are
+// sorted by the next bytes of a string or by the next key, and full keys are compared only as a
+// last resort.
 package sorter
 
 import (
@@ -29,6 +30,9 @@ func Order(
 // Sorter sorts row indexes. It can be reused for several sets of rows of the same columns.
 type Sorter struct {
 	prefix   func(row int32) uint64 // see Prefixes
+	start    keyOffset              // the position that the prefix function reads
+	columns  []arrow.Array
+	orders   []vec.SortOrder
 	compare  func(i, j int) int
 	rank     []prefixedRow
 	spare    []prefixedRow
@@ -36,6 +40,8 @@ type Sorter struct {
 	progress *op.SortProgress // may be nil
 	stopped  bool
 	done     func(rows int)
+
+	compareKey []func(i, j int) int // compares a single key; created on first use
 }
 
 // prefixedRow is a row with its prefix.
@@ -44,12 +50,23 @@ type prefixedRow struct {
 	row    int32
 }
 
+// A keyOffset is the position in the sort keys from which prefixes are taken. The rows that are
+// being sorted are equal before that position.
+type keyOffset struct {
+	key   int
+	bytes int // offset within a string
+}
+
 // New returns a Sorter for cols. The progress argument may be nil. Once ctx is canceled, Sort
 // returns early and leaves the rows in an undefined order, so the caller must check ctx.
 func New(ctx context.Context, progress *op.SortProgress, cols []arrow.Array, keys []dag.SortKey) *Sorter {
 	keyCols, orders := KeyColumns(cols, keys)
+	shared := commonPrefixLength(keyCols[0], 0, keyCols[0].Len(), func(i int) int { return i })
 	return &Sorter{
-		prefix:   sortPrefixesAfter(commonPrefixLength(keyCols[0]), keyCols[0], orders[0]),
+		prefix:   sortPrefixesAfter(shared, keyCols[0], orders[0]),
+		start:    keyOffset{bytes: shared},
+		columns:  keyCols,
+		orders:   orders,
 		compare:  vec.NewComparator(keyCols, keyCols, orders),
 		stop:     ctx.Done(),
 		progress: progress,
@@ -67,7 +84,7 @@ func (s *Sorter) Sort(rows []int32) {
 	if len(rows) >= rowsPerCheck { // do not report small sorts, of which there may be millions
 		s.done = s.progress.Start(len(rows))
 	}
-	s.sortByPrefix(s.rank, s.spare, len(rows))
+	s.sortByPrefix(s.rank, s.spare, len(rows), s.start)
 	s.done(len(rows))
 	for i, r := range s.rank {
 		rows[i] = r.row
@@ -84,17 +101,32 @@ const (
 // sortByPrefix sorts one part of the rows with a radix sort. The argument named left is the number
 // of rows from the start of that part to the end of the whole sort. The slice named spare is
 // scratch space of the same length as the part.
-func (s *Sorter) sortByPrefix(part, spare []prefixedRow, left int) {
+func (s *Sorter) sortByPrefix(part, spare []prefixedRow, left int, offset keyOffset) {
 	if len(part) <= MaxInsertionRows {
 		s.insertionSort(part)
 		return
 	}
-	differs := uint64(0)
+	differs, descents, previous := uint64(0), uint64(0), uint64(0)
 	for _, r := range part {
-		differs |= r.prefix ^ part[0].prefix
+		_, descends := bits.Sub64(r.prefix, previous, 0)
+		differs, descents, previous = differs|(r.prefix^part[0].prefix), descents|descends, r.prefix
 	}
-	if differs == 0 {
-		s.sortByKeys(part)
+	switch {
+	case differs == 0:
+		s.sortTies(part, spare, left, offset)
+		return
+	case descents == 0: // common for the times in a log
+		for from, to := 0, 1; from < len(part) && !s.stopped; from, to = to, to+1 {
+			for to < len(part) && part[to].prefix == part[from].prefix {
+				to++
+			}
+			if to-from > 1 {
+				s.sortByPrefix(part[from:to], spare[from:to], left-from, offset)
+			}
+			if from/rowsPerCheck != to/rowsPerCheck {
+				s.checkStopped()
+			}
+		}
 		return
 	}
 	width, ends := 8, make([]int32, 1<<8)
@@ -125,10 +157,48 @@ func (s *Sorter) sortByPrefix(part, spare []prefixedRow, left int) {
 	from := int32(0)
 	for _, to := range ends {
 		if to-from > 1 {
-			s.sortByPrefix(part[from:to], spare[from:to], left-int(from))
+			s.sortByPrefix(part[from:to], spare[from:to], left-int(from), offset)
 		}
 		from = to
 	}
+}
+
+// sortTies sorts rows whose prefixes at the given offset are equal, by advancing the offset.
+func (s *Sorter) sortTies(part, spare []prefixedRow, left int, offset keyOffset) {
+	const minRows = 64 // fewer rows do not repay the setup of a prefix function
+	if len(part) < minRows {
+		s.sortByKeys(part)
+		return
+	}
+	next := offset
+	if s.haveEqualKey(part, offset.key) {
+		if next = (keyOffset{key: offset.key + 1}); next.key == len(s.columns) {
+			return // the radix sort is stable
+		}
+	}
+	column := s.columns[next.key]
+	next.bytes = commonPrefixLength(column, next.bytes, len(part), func(i int) int { return int(part[i].row) })
+	if next == offset {
+		s.sortByKeys(part)
+		return
+	}
+	prefix := sortPrefixesAfter(next.bytes, column, s.orders[next.key])
+	for i := range part {
+		part[i].prefix = prefix(part[i].row)
+	}
+	s.sortByPrefix(part, spare, left, next)
+}
+
+func (s *Sorter) haveEqualKey(part []prefixedRow, key int) bool {
+	if s.compareKey == nil {
+		s.compareKey = make([]func(i, j int) int, len(s.columns))
+	}
+	if s.compareKey[key] == nil {
+		column := s.columns[key : key+1]
+		s.compareKey[key] = vec.NewComparator(column, column, s.orders[key:key+1])
+	}
+	compare, first := s.compareKey[key], int(part[0].row)
+	return !slices.ContainsFunc(part[1:], func(r prefixedRow) bool { return compare(first, int(r.row)) != 0 })
 }
 
 // checkStopped sets s.stopped if the sort has been canceled.
@@ -159,7 +229,7 @@ func (s *Sorter) isBefore(a, b prefixedRow) bool {
 	return s.compare(int(a.row), int(b.row)) < 0
 }
 
-// sortByKeys sorts rows whose prefixes are equal.
+// sortByKeys sorts rows by comparing their full keys.
 func (s *Sorter) sortByKeys(part []prefixedRow) {
 	compared := 0
 	slices.SortFunc(part, func(a, b prefixedRow) int {

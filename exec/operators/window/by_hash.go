@@ -6,7 +6,6 @@ import (
 
 	"github.com/apache/arrow-go/v18/arrow"
 
-	"github.com/rainsql/rainsql/exec/internal/hashtable"
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
@@ -34,15 +33,8 @@ func IsHashable(spec *dag.Window) bool {
 
 // finishByHash computes and emits the results of n rows for a spec that IsHashable accepts.
 func (w *Window) finishByHash(ctx context.Context, cols []arrow.Array, n int, out op.Output) error {
-	keys := make([]arrow.Array, len(w.spec.Partition))
-	for i, c := range w.spec.Partition {
-		keys[i] = cols[c]
-	}
-	table := hashtable.New(w.env.Alloc, nil)
-	groups := make([]uint32, n)
-	err := table.Insert(keys, n, groups)
-	partitions := table.Len()
-	if table.Release(); err != nil {
+	groups, partitions, err := w.numberPartitions(cols, n)
+	if err != nil {
 		return err
 	}
 	var results []arrow.Array

@@ -83,8 +83,15 @@ func (w *Window) Push(_ context.Context, _ int, b *op.Batch, _ op.Output) (op.Fl
 	return op.More, w.spillIfShort()
 }
 
+// Buffer returns the rows that are in memory, for operators.KeepFirstRows.
+func (w *Window) Buffer() *rowstore.Buffer { return &w.buffer }
+
 // Finish implements op.Operator.
 func (w *Window) Finish(ctx context.Context, _ int, out op.Output) error {
+	defer func() { // free the rows before the next operator finishes
+		w.buffer.Release()
+		_ = w.account.Set(0) // shrinking cannot fail
+	}()
 	if w.spilled != nil {
 		return w.finishSpilled(ctx, out)
 	}
@@ -139,7 +146,7 @@ func (w *Window) emitResults(
 	ctx context.Context, rows *windowRows, results []arrow.Array, rank []int32, out op.Output,
 ) error {
 	var order []int32
-	if w.spec.Position != nil {
+	if w.spec.Position != nil && !slices.IsSorted(vec.Values[int64](rows.cols[*w.spec.Position])) {
 		var err error
 		if order, err = sorter.Order(ctx, w.env.Sorts, rows.cols, rows.n,
 			[]dag.SortKey{{Column: *w.spec.Position}}); err != nil {
@@ -218,15 +225,14 @@ type windowRows struct {
 	parts []int32 // start of each partition, followed by n
 	peers []int32 // start of each group of rows with equal keys, followed by n
 	part  []int32 // partition of each row
-	peer  []int32 // peer group of each row
+	peer  []int32 // peer group of each row; nil unless needsPeers holds for some function
 	known map[string]*rowFrames
 }
 
 // newWindowRows groups the rows into partitions by hashing, and sorts each partition.
 func newWindowRows(ctx context.Context, w *Window, cols []arrow.Array) (*windowRows, error) {
 	r := &windowRows{ctx: ctx, w: w, cols: cols, n: w.buffer.Len(), known: map[string]*rowFrames{}}
-	groups, err := r.groupByPartition()
-	if err != nil {
+	if err := r.groupByPartition(); err != nil {
 		return nil, err
 	}
 	if keys := append(w.spec.Order[:len(w.spec.Order):len(w.spec.Order)], positionKey(w.spec)...); len(keys) > 0 {
@@ -242,38 +248,42 @@ func newWindowRows(ctx context.Context, w *Window, cols []arrow.Array) (*windowR
 			return nil, context.Cause(ctx)
 		}
 	}
-	peerCols, peerOrders := sorter.KeyColumns(cols, w.spec.Order)
+	if slices.ContainsFunc(w.spec.Items, needsPeers) {
+		r.findPeers()
+	}
+	return r, nil
+}
+
+// needsPeers reports whether a function depends on which rows have equal ORDER BY keys.
+func needsPeers(it dag.WindowItem) bool {
+	return it.Fn != "row_number" && it.Fn != "ntile" && it.Fn != "lag" && it.Fn != "lead"
+}
+
+func (r *windowRows) findPeers() {
+	peerCols, peerOrders := sorter.KeyColumns(r.cols, r.w.spec.Order)
 	samePeer := vec.NewComparator(peerCols, peerCols, peerOrders)
-	r.part, r.peer = make([]int32, r.n), make([]int32, r.n)
+	r.peer, r.peers = make([]int32, r.n), make([]int32, 0, r.n+1)
 	for at, row := range r.order {
-		r.part[at] = int32(groups[row])
-		if at == int(r.parts[groups[row]]) || samePeer(int(r.order[at-1]), int(row)) != 0 {
+		if at == int(r.parts[r.part[at]]) || samePeer(int(r.order[at-1]), int(row)) != 0 {
 			r.peers = append(r.peers, int32(at))
 		}
 		r.peer[at] = int32(len(r.peers) - 1)
 	}
 	r.peers = append(r.peers, int32(r.n))
-	return r, nil
 }
 
 // groupByPartition numbers the partitions in order of first appearance and groups their rows
 // together.
-func (r *windowRows) groupByPartition() ([]uint32, error) {
-	keys := make([]arrow.Array, len(r.w.spec.Partition))
-	for i, c := range r.w.spec.Partition {
-		keys[i] = r.cols[c]
+func (r *windowRows) groupByPartition() error {
+	groups, partitions, err := r.w.numberPartitions(r.cols, r.n)
+	if err != nil {
+		return err
 	}
-	table := hashtable.New(r.w.env.Alloc, nil)
-	defer table.Release()
-	groups := make([]uint32, r.n)
-	if err := table.Insert(keys, r.n, groups); err != nil {
-		return nil, err
-	}
-	r.parts = make([]int32, table.Len()+1)
+	r.parts = make([]int32, partitions+1)
 	for _, g := range groups {
 		r.parts[g+1]++
 	}
-	for g := range table.Len() {
+	for g := range partitions {
 		r.parts[g+1] += r.parts[g]
 	}
 	next := slices.Clone(r.parts)
@@ -282,7 +292,29 @@ func (r *windowRows) groupByPartition() ([]uint32, error) {
 		r.order[next[g]] = int32(row)
 		next[g]++
 	}
-	return groups, nil
+	r.part = make([]int32, r.n)
+	for p := range partitions {
+		vec.Fill(r.part[r.parts[p]:r.parts[p+1]], int32(p))
+	}
+	return nil
+}
+
+// numberPartitions returns the partition of each of n rows, and the number of partitions.
+func (w *Window) numberPartitions(cols []arrow.Array, n int) (groups []uint32, partitions int, err error) {
+	table := hashtable.New(w.env.Alloc, nil)
+	defer table.Release()
+	groups = make([]uint32, n)
+	keys := make([]arrow.Array, len(w.spec.Partition))
+	// The table reserves a slot for every row of a batch, so it must not receive all rows at once.
+	for from := 0; from < n && err == nil; from += vec.MaxBatchRows {
+		to := min(from+vec.MaxBatchRows, n)
+		for i, c := range w.spec.Partition {
+			keys[i] = array.NewSlice(cols[c], int64(from), int64(to))
+		}
+		err = table.Insert(keys, to-from, groups[from:to])
+		vec.ReleaseAll(keys)
+	}
+	return groups, table.Len(), err
 }
 
 func positionKey(spec *dag.Window) []dag.SortKey {
