@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// timeBounded holds one query for each kind of operator whose state expires. Their keys never
-// repeat for long, so state that does not expire grows steadily.
+// timeBounded holds one query for each kind of operator whose state expires. Each key is in use for
+// only a short time, so the state grows steadily if it does not expire.
 var timeBounded = map[string]string{
 	"interval-join": "FROM a JOIN b ON a.k = b.k AND b.ts BETWEEN a.ts AND a.ts + 10m TRANSFORM a.k, b.n",
 	"outer-join":    "FROM a FULL JOIN b ON a.k = b.k AND b.ts BETWEEN a.ts + 1s AND a.ts + 10m TRANSFORM a.k, b.n",
@@ -25,8 +25,8 @@ var timeBounded = map[string]string{
 }
 
 // BenchmarkFlatState runs jobs over 24 hours of event time, in epochs of two minutes and 1,200 rows
-// per source. It reports the ratios between the last six hours and hours 2 to 8, for the largest
-// stored state and for the median time of an epoch. It fails if the state grows.
+// per source. It compares the last six hours with hours 2 to 8 and reports two ratios: one for the
+// peak size of the stored state and one for the median epoch duration. It fails if the state grows.
 func BenchmarkFlatState(b *testing.B) {
 	for name, query := range timeBounded {
 		b.Run(name, func(b *testing.B) {
@@ -48,7 +48,8 @@ func BenchmarkFlatState(b *testing.B) {
 	}
 }
 
-// runForADay returns the size of a job's state and the duration of its epoch for each two minutes.
+// runForADay runs a job over one day of event time. It returns the size of the job's state and the
+// epoch duration for each two-minute epoch.
 func runForADay(b *testing.B, query string) (sizes, times []float64) {
 	const steps, rowsPerStep = 24 * 30, 1200
 	e := engine.New(engine.Config{Store: sdfs.Config{Dir: b.TempDir()}})

@@ -51,7 +51,7 @@ type keyedJob struct {
 	store       *sdfs.Store
 	reports     chan engine.JobStatus
 	ms, written []float64 // one sample per added row
-	epochMs     []float64 // like ms, but without the time until the job notices the row
+	epochMs     []float64 // same as the ms field, but excluding the delay before the job notices the row
 }
 
 func startKeyedJob(b *testing.B, query string, keys int) *keyedJob {

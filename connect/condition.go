@@ -1,9 +1,9 @@
 package connect
 
 // A Condition is a predicate of the form "column op value". Every row that the query needs
-// satisfies it. A reader may, but need not, omit rows that fail the condition, for example by
-// skipping row groups based on their statistics. NULL satisfies only IsNull. Multiple conditions
-// are combined with AND.
+// satisfies the condition. A reader is allowed, but not required, to omit rows that fail the
+// condition, for example by skipping row groups based on their statistics. NULL satisfies only
+// IsNull. Multiple conditions are combined with AND.
 type Condition struct {
 	Index int // column index in Source.Schema
 	Op    Comparison
@@ -13,7 +13,7 @@ type Condition struct {
 	// and is never NaN. It may also be a *Bound.
 	Value any
 	// Keys, if not nil, further limits the values of an integer column. Only WithBoundValue sets
-	// it, and a reader may ignore it.
+	// this field, and a reader may ignore it.
 	Keys *KeySet
 }
 

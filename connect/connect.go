@@ -42,8 +42,8 @@ type Source interface {
 	// precede those of split i+1.
 	//
 	// The splits of a source must be opened in order, but may be read concurrently. A reader may
-	// wait for information from an earlier split, such as whether it ends inside quotes, but never
-	// waits for a split that has not been opened yet.
+	// wait for information from an earlier split, such as whether that split ends inside quotes,
+	// but it never waits for a split that has not been opened yet.
 	Splits(target int64) ([]Split, error)
 	// Open returns a reader for one split. The context applies to the entire lifetime of the
 	// reader.
@@ -126,11 +126,11 @@ func isPart(t, u types.Type) bool {
 // Scan selects the data to read. If Columns is empty, batches contain only a row count.
 type Scan struct {
 	Columns []Column
-	// All indicates that every column is needed. A column that is missing from Schema then causes
-	// an error that matches ErrGuess.
+	// All indicates that every column is needed. If the data has a column that is missing from
+	// Schema, the reader then returns an error that matches ErrGuess.
 	All       bool
 	Where     []Condition      // the reader may omit rows that fail these conditions
-	OneOf     []OneOf          // more conditions, combined with Where
+	OneOf     []OneOf          // additional conditions, which apply together with the Where field
 	BatchRows int              // maximum rows per batch; 0 means the default of 8192
 	Count     bool             // only the row count is needed, so a batch without columns may be of any size
 	Alloc     memory.Allocator // allocates the column buffers
@@ -145,8 +145,9 @@ type Scan struct {
 
 // Reader yields the rows of one split. It is used by one goroutine at a time.
 type Reader interface {
-	// Next returns the next batch, or io.EOF. The caller must release the batch. Its strings may
-	// point into the reader's chunk, which stays alive as long as they do.
+	// Next returns the next batch, or io.EOF. The caller must release the batch. The batch's
+	// strings may point into the reader's chunk, which stays allocated as long as the strings are
+	// in use.
 	Next() (*Batch, error)
 	// Stats returns the reader's statistics so far.
 	Stats() Stats
@@ -183,7 +184,7 @@ type Stats struct {
 	Skipped int64 // rows skipped by on_error = 'skip'
 	Nulled  int64 // rows in which on_error = 'null' replaced a value
 	Pruned  int64 // row groups skipped because no row satisfies Scan.Where
-	Packed  int64 // how many of the Split.Packed bytes have been or are about to be decompressed
+	Packed  int64 // the portion of Split.Packed, in bytes, that has been or is about to be decompressed
 }
 
 // ErrEmpty indicates that a file has no rows yet, and therefore no columns.

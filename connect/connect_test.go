@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestPartsOfColumns checks that a scan can read a column with some of its fields omitted, but not
-// with a different structure.
+// TestPartsOfColumns checks that a scan can omit some fields of a column, but cannot read the
+// column with a different structure.
 func TestPartsOfColumns(t *testing.T) {
 	of := func(typ types.Type) types.Type { return types.StructOf(types.Field{Name: "a", Type: typ}) }
 	for _, c := range []struct {

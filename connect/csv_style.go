@@ -8,8 +8,8 @@ type CSVStyle struct {
 }
 
 // CSVDialect is the part of a file's formatting that is preserved when the file is rewritten. It
-// excludes anything that the next read could detect differently once the rows change: title lines,
-// a missing header and unusual quote characters.
+// excludes the features that could be detected differently after the rows have changed: title
+// lines, a missing header and unusual quote characters.
 type CSVDialect struct {
 	Delimiter string // empty for the format's default
 	CRLF, BOM bool

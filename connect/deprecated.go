@@ -69,7 +69,8 @@ func (o Options) Divisible() bool {
 }
 
 // Normalized returns the options with each deprecated field moved to the field that replaces it. If
-// both are set, the replacement wins. Functions that open a source or a sink call Normalized first.
+// both fields are set, the new field takes precedence. Functions that open a source or a sink call
+// Normalized first.
 func (o Options) Normalized() Options {
 	o.FixedColumns = o.FixedColumns || o.Fixed
 	o.FormatFromName = o.FormatFromName || o.Named

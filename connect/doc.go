@@ -21,8 +21,8 @@
 // (connect.Condition), which may omit the rows that fail them. The conditions are derived at run
 // time (planner/dag/scan_conditions.go). The filter is still applied to every row that the reader
 // returns, so a reader is free to ignore the conditions. Some constants become known only while the
-// query runs (connect.Bound). A top-k operator requests only rows that sort before the last row it
-// holds, and a join requests only the integer keys of its build side (KeySet).
+// query runs (connect.Bound). A top-k operator requests only rows that sort before the last row
+// that it holds, and a join requests only rows whose integer keys occur on its build side (KeySet).
 // The scan below a top-k operator reads the most promising split first (exec/task/top_k_bound.go).
 //
 // Readers validate every size that a file declares, such as that of a page, a footer or a zstd

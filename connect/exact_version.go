@@ -2,9 +2,9 @@ package connect
 
 import "strings"
 
-// InexactVersion is the prefix that marks the version of an external file as inexact, meaning that
-// it does not identify the contents uniquely. Such a version is derived from the modification time,
-// which has a resolution of one second.
+// InexactVersion is a prefix that marks the version of an external file as inexact. An inexact
+// version does not identify the contents uniquely, because it is derived from the modification
+// time, which has a resolution of one second.
 const InexactVersion = "~"
 
 // IsExactVersion reports whether the version of an external file identifies its contents uniquely,

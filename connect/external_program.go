@@ -31,7 +31,8 @@ type Process interface {
 	// Finish closes the program's input, emits the remaining output and waits for the program to
 	// exit. A nonzero exit status is returned as a *ProgramError.
 	Finish(ctx context.Context, emit func(*Batch) error) error
-	// Close kills the program and its child processes if it is still running. It is idempotent.
+	// Close kills the program and its child processes if the program is still running. It is
+	// idempotent.
 	Close() error
 }
 

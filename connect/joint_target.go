@@ -13,12 +13,13 @@ const (
 )
 
 // A JointTarget is an output that several tasks write together, possibly from several processes. It
-// is safe for concurrent use. Task 0 writes the parts that appear only once in the output.
+// is safe for concurrent use. Task 0 writes anything that appears only once in the output, such as
+// a header.
 type JointTarget interface {
 	// Task returns the TaskTarget for a task in this process. It is called once per task.
 	Task(task int) (TaskTarget, error)
-	// Commit publishes the target, or passes it to the code that publishes it for all processes.
-	// Commit is called after every TaskTarget has ended. Abort has no effect afterward.
+	// Commit publishes the target, or hands it to the component that publishes the output of all
+	// processes. Commit is called after every TaskTarget has ended. Abort has no effect afterward.
 	Commit() error
 	// Abort discards the target. No TaskTarget may still be in use. Abort is idempotent.
 	Abort() error
@@ -27,8 +28,8 @@ type JointTarget interface {
 // A TaskTarget is one task's part of a JointTarget. It is used by one goroutine at a time. It may
 // block on disk I/O, but not on other tasks.
 type TaskTarget interface {
-	// Write appends rows. It borrows the columns. With BySplit, the split argument is the source
-	// split that the rows came from, and its value never decreases within a task.
+	// Write appends rows. It borrows the columns. In BySplit mode, the split argument identifies
+	// the source split that the rows came from. Within a task, its value never decreases.
 	Write(cols []arrow.Array, rows, split int) error
 	// EndSplit signals that a split has no more rows. The split may have had no rows at all.
 	EndSplit(split int) error

@@ -2,8 +2,9 @@ package connect
 
 import "math/bits"
 
-// A KeySet is an immutable superset of some integers, such as the keys on the build side of a join.
-// It is exact if the integers lie in a narrow range, and is a Bloom filter otherwise.
+// A KeySet is an immutable set that contains some given integers, such as the keys on the build
+// side of a join, and possibly others. It is exact if the integers are within a narrow range.
+// Otherwise it is a Bloom filter.
 type KeySet struct {
 	words []uint64
 	least int64
@@ -17,8 +18,8 @@ const (
 	hashMultiplier  = 0x9E3779B97F4A7C15
 )
 
-// NewKeySet returns a set of the keys, whose range is [least, most]. It returns nil if they fill
-// nearly all of that range, so that the set would exclude little.
+// NewKeySet returns a set of the given keys, which must be in the range [least, most]. It returns
+// nil if the keys fill nearly all of that range, because the set would then exclude few values.
 func NewKeySet(least, most int64, keys ...[]int64) *KeySet {
 	span, count := uint64(most)-uint64(least), 0
 	for _, some := range keys {
@@ -35,7 +36,7 @@ func NewKeySet(least, most int64, keys ...[]int64) *KeySet {
 		}
 		return s
 	}
-	s := &KeySet{words: make([]uint64, span/64+2), least: least} // the last word stays empty
+	s := &KeySet{words: make([]uint64, span/64+2), least: least} // allocate one extra word, which stays zero
 	for _, some := range keys {
 		for _, k := range some {
 			at := uint64(k - least)
@@ -75,7 +76,7 @@ func ClearAbsent[T int8 | int16 | int32 | int64](s *KeySet, values []T, keep []b
 	}
 }
 
-// both returns a && b without a branch, which would often be mispredicted.
+// both computes a && b without a branch, because such a branch would often be mispredicted.
 func both(a, b bool) bool {
 	var x, y uint8
 	if a {

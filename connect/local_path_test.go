@@ -14,7 +14,7 @@ func TestPaths(t *testing.T) {
 	for _, c := range []struct {
 		path, place, onDisk string
 		pattern             bool
-		name                string // the path without a URL's query and fragment
+		name                string // the path, without the query and fragment if it is a URL
 	}{
 		{".", local, ".", false, "."}, {"..", local, "..", false, ".."},
 		{"./a.csv", local, "./a.csv", false, "./a.csv"}, {"../a*.csv", local, "../a*.csv", true, "../a*.csv"},

@@ -95,8 +95,8 @@ type PlanningNotes struct {
 	// detection.
 	UsualLayout bool `json:"-"`
 
-	// Canonical indicates that rainsql wrote the JSON file, so characters in strings are escaped
-	// only where necessary.
+	// Canonical indicates that rainsql wrote the JSON file, which guarantees that characters in
+	// strings are escaped only where necessary.
 	Canonical bool `json:"-"`
 
 	// SampleAllRows makes a source infer its columns from all rows instead of only the first rows.
@@ -117,8 +117,8 @@ type PlanningNotes struct {
 	// Version 0 means that the file must not exist.
 	ReplacedVersion *uint64 `json:"over,omitempty"`
 
-	// KeepsRejects indicates that the source has REJECTS INTO, so nothing may be skipped without a
-	// call to Scan.Reject.
+	// KeepsRejects indicates that the source has REJECTS INTO, so the reader must call Scan.Reject
+	// for every row that it skips.
 	KeepsRejects bool `json:"keeps_rejects,omitempty"`
 
 	// BOM makes a CSV sink start with a byte order mark.
@@ -131,8 +131,8 @@ type PlanningNotes struct {
 	Optional []string `json:"optional,omitempty"`
 
 	// KnownColumns holds the columns of the first file of a multi-file source, or the columns that
-	// a file had when the query was planned. A column that is listed here takes the listed type
-	// without being sampled.
+	// a file had when the query was planned. A column that is listed here gets the listed type, and
+	// its values are not sampled.
 	KnownColumns types.Schema `json:"-"`
 
 	// HasOtherColumns indicates that the file may have columns that are not in KnownColumns.
@@ -156,15 +156,15 @@ type PlanningNotes struct {
 // Reading holds the properties of a text source that were detected during planning, excluding its
 // columns. It is plain data.
 type Reading struct {
-	// Careful indicates that the fast reader would misread quotes or bytes that appear after the
-	// sample.
+	// Careful indicates that the fast reader must not be used, because it would misread quotes or
+	// bytes that appear after the sample.
 	Careful bool     `json:"careful,omitempty"`
 	Values  bool     `json:"values,omitempty"`  // the JSONL file does not have exactly one value per line
 	Folders []string `json:"folders,omitempty"` // trailing columns that are derived from directory names
 	// Dates maps each column with non-ISO 8601 dates to the name of its text.DateSpelling.
 	Dates   map[string]string `json:"dates,omitempty"`
 	Written *TextLayout       `json:"written,omitempty"` // layout of a CSV file that is read as a stream
-	// the ID of the registered schema that determines a topic's columns
+	// Schema is the ID of the registered schema that determines a Kafka topic's columns.
 	Schema string `json:"schema,omitempty"`
 }
 
@@ -172,8 +172,8 @@ type Reading struct {
 // a sample of all rows fixes the error.
 var ErrGuess = errors.New("the sampled rows are not representative of the other rows")
 
-// ErrOdd is an ErrGuess about the layout of the text rather than its types. Setting Reading.Careful
-// selects a reader that handles such text.
+// ErrOdd is a kind of ErrGuess that concerns the layout of the text rather than its types. Setting
+// Reading.Careful selects a reader that handles such text.
 var ErrOdd = fmt.Errorf("the text layout differs from that of the sampled rows: %w", ErrGuess)
 
 // encodings lists the valid values of the encoding option. The first is the default.

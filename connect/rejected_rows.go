@@ -12,8 +12,8 @@ type Reject struct {
 }
 
 // These pseudo-columns implement REJECTS INTO. They are the last columns of a scan, and are NULL in
-// valid rows. The scan also outputs a row for each Reject, in which the stored columns are NULL.
-// Sources do not see these columns; they only call Scan.Reject.
+// valid rows. The scan also outputs an extra row for each Reject. In such a row, the stored columns
+// are NULL. Sources do not see these columns; they only call Scan.Reject.
 const (
 	PseudoRejectedText   Pseudo = "_rejected_text"
 	PseudoRejectedReason Pseudo = "_rejected_reason"
@@ -32,8 +32,9 @@ func (e *Error) Reason() string {
 	return (&Error{Column: e.Column, Msg: e.Msg}).Error()
 }
 
-// A RejectCounter decides when a reader must return an empty batch, which lets its consumer write
-// the rejected rows. A source without valid rows would otherwise pile them up in memory.
+// A RejectCounter decides when a reader must return an empty batch, so that the consumer can write
+// out the rejected rows. Without such batches, the rejected rows of a source that has no valid rows
+// would accumulate in memory.
 type RejectCounter struct{ bytes int }
 
 // Add counts a row.

@@ -5,7 +5,7 @@ type TableSplit struct {
 	// Partition is the value of the _file column. Each partition of a stream has its own watermark.
 	Partition string `json:"partition"`
 	Bytes     int64  `json:"bytes,omitempty"` // estimated size
-	// Opaque to the engine; it appears in plans, so it must not contain secrets.
+	// Data is opaque to the engine. It appears in plans, so it must not contain secrets.
 	Data []byte `json:"data,omitempty"`
 	Last bool   `json:"last,omitempty"` // the partition has ended
 	// ReplacesTable is set in the splits of a changelog if they contain the whole table rather than
@@ -25,12 +25,13 @@ func SizeOf(splits []TableSplit) (bytes int64) {
 	return bytes
 }
 
-// A Delivery identifies the rows that a stream delivers from its outbox: those of the epochs after
-// Previous, up to and including Sequence. A sink commits Sequence atomically with the rows. It must
-// fail without writing if the last Sequence committed for the same Stream is not Previous.
+// A Delivery identifies the rows that a stream delivers from its outbox. These are the rows of the
+// epochs after Previous, up to and including Sequence. A sink commits the Sequence value atomically
+// with the rows. The sink must fail without writing anything if the last Sequence that was
+// committed for the same Stream differs from Previous.
 //
-// If a delivery fails, the next one with the same Previous starts with the same rows in the same
-// order. It may have more rows.
+// If a delivery fails, the next delivery with the same Previous value starts with the same rows in
+// the same order. It may have additional rows.
 type Delivery struct {
 	Stream   string
 	Previous int64 // 0 for the first delivery

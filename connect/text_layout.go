@@ -8,7 +8,7 @@ import (
 // TextLayout is the layout that a CSV file had when a streaming query started reading it. Later
 // rows are read with the same layout.
 type TextLayout struct {
-	// Empty if no delimiter was detected because the rows have only one field.
+	// Delimiter is empty if no delimiter was detected because the rows have only one field.
 	Delimiter string `json:"delimiter,omitempty"`
 	Quote     string `json:"quote,omitempty"` // empty if there is no quote character
 	Header    bool   `json:"header,omitempty"`

@@ -87,7 +87,8 @@ type surroundings struct {
 	env      []string
 }
 
-// connectServices starts a broker, a database, and a server that may connect to them.
+// connectServices starts a Kafka broker, a database, and a rainsql server that is allowed to
+// connect to both.
 func (s *surroundings) connectServices(t *testing.T) {
 	t.Helper()
 	db, broker := services.StartPostgres(t, "fsync=off"), services.StartKafka(t)
@@ -95,10 +96,11 @@ func (s *surroundings) connectServices(t *testing.T) {
 		Servers: 1, Args: []string{"--allow-places", broker.URL + "," + db.URL},
 	})
 	s.connect, s.env = c.Servers[0].Addr(), []string{"KAFKA=" + broker.URL, "DB=" + db.URL}
-	s.bin += string(os.PathListSeparator) + services.PostgresDir(t) // for psql
+	// add this directory to the search path so that psql is found
+	s.bin += string(os.PathListSeparator) + services.PostgresDir(t)
 }
 
-// write creates the file that a file block describes.
+// write creates the file that is described by a file block of the page.
 func (s surroundings) write(t *testing.T, p *part) {
 	t.Helper()
 	path := filepath.Join(s.dir, p.arg)
@@ -111,7 +113,7 @@ func (s surroundings) write(t *testing.T, p *part) {
 }
 
 // logServers starts three servers. Each server ships the page's log files from the directory named
-// after that server. It returns the address of one of the servers.
+// after that server. The result is the address of one of the servers.
 func logServers(t *testing.T, doc *document, home surroundings) string {
 	t.Helper()
 	for _, p := range doc.parts {

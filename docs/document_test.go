@@ -12,7 +12,7 @@ type document struct{ parts []*part }
 
 // part is a fenced block, a row of the table of unsupported features, or a line of prose.
 type part struct {
-	kind string // the block's language, refused for a table row, or "" for prose
+	kind string // the block's language, the value named refused for a table row, or "" for prose
 	arg  string // the word after the language, or the feature's name
 	text string // the block's contents, or the feature's example
 	want string // expected error message for an unsupported feature

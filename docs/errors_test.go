@@ -25,7 +25,7 @@ type source struct {
 // them.
 var notShown = []string{
 	"flat.ErrDamaged", "thrift.ErrShort", "encoding.ErrCode", "encoding.ErrEnd", // these are reported as "is damaged"
-	"encoding.ErrLevel",                                                   // likewise
+	"encoding.ErrLevel",                                                   // this is also reported as "is damaged"
 	"namespace.ErrEntry", "namespace.ErrLeaseEnded", "namespace.ErrStale", // internal to the store's log
 	"connect.ErrEnough", "pager.ErrLeft", // these mean that the reader stopped early
 	// These errors are converted to exit statuses.
@@ -50,8 +50,8 @@ var inner = []string{
 }
 
 // TestErrorsAreDocumented checks that ERRORS.md matches the code. The page must cover every error
-// kind. It must also cover every message that is about a file, program or value and has no hint.
-// Every message that the page quotes must exist in the code.
+// kind. It must also cover every message about a file, program or value, unless the message has a
+// hint. Every message that the page quotes must exist in the code.
 func TestErrorsAreDocumented(t *testing.T) {
 	b, err := os.ReadFile("ERRORS.md")
 	if err != nil {

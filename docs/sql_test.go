@@ -15,7 +15,7 @@ import (
 
 const (
 	rowBreak = " / "                          // separates the rows of a result
-	follows  = "FROM './fruit.csv' "          // prepended to an example that starts with |>
+	follows  = "FROM './fruit.csv' "          // this text is prepended to an example that starts with |>
 	refusals = "| example | hint |"           // header of the table of unsupported syntax
 	answers  = "| example | result | notes |" // header of the table of dialect differences
 )

@@ -21,8 +21,8 @@ func (b cachingBackend) OpenCached(name string) (sdfs.Content, bool) {
 
 func (cachingBackend) Close() error { return nil }
 
-// Only queries that just return rows are planned from cached metadata, which the cluster must then
-// validate.
+// A query is planned from cached metadata only if it does nothing but return rows. The cluster must
+// then validate the metadata.
 func TestPlansFromCachedFiles(t *testing.T) {
 	cfg := Store(prepareDisk(t, "FROM range(3) INTO 'a.csv'")).Store
 	own, err := sdfs.Open(t.Context(), cfg)

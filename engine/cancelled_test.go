@@ -36,8 +36,9 @@ func (c *countingContext) Err() error {
 	return c.Context.Err()
 }
 
-// TestCancelledAnywhere cancels each session operation at every cancellation check. The operation
-// must either return the cause or complete all of its work.
+// TestCancelledAnywhere runs each session operation repeatedly and cancels it at each of its
+// cancellation checks in turn. The operation must either return the cause or complete all of its
+// work.
 func TestCancelledAnywhere(t *testing.T) {
 	t.Chdir(t.TempDir())
 	check(t, os.WriteFile("n.csv", []byte("k,n\na,1\nb,2\na,3\n"), 0o600))

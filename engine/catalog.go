@@ -29,19 +29,19 @@ type catalog struct {
 	userTables map[bool][]pgcatalog.UserTable
 	streams    map[string]*plannedPipe // sources that can be read only once, by path
 	sources    *stream.Sources         // streaming (FOLLOW) sources
-	read       stream.Tables           // the bounded tables described since the last forgetFiles
+	read       stream.Tables           // the bounded tables that were described since the last call to forgetFiles
 	epochTime  time.Time               // the value of now() while an epoch runs; otherwise zero
 	faults     []error                 // store errors encountered during planning
 
 	session           *Session // provides the settings and cluster for system tables
 	budget            *planningBudget
 	jobs              Jobs            // nil without a cluster
-	shipped           []sdfs.FileInfo // files of system.logs when the current statement was planned
+	shipped           []sdfs.FileInfo // the files of system.logs at the time when the current statement was planned
 	notices           []string        // pending notices about the files seen during planning
 	reportedNotices   []string        // notices already shown to the user
 	planned           []plannedFile   // under EXPLAIN, the files that earlier statements would have written
 	wrongGuesses      wrongGuesses
-	forEarlierServers bool // some servers are too old to support all plan features
+	forEarlierServers bool // set if some servers are too old to support all plan features
 }
 
 var _ analyze.Catalog = (*catalog)(nil)

@@ -21,8 +21,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// A localTarget is the one local file that a cluster query writes. The cluster returns the rows to
-// this process, which writes the file.
+// A localTarget is the local file that a cluster query writes. There is at most one such file. The
+// cluster returns the rows to this process, which writes the file.
 type localTarget struct {
 	path string
 	sink connect.Sink

@@ -232,8 +232,8 @@ func TestRemoteReadsWhatWasPlanned(t *testing.T) {
 	}
 }
 
-// Replacing a file after planning causes a replan, unless it happens too often or rows were already
-// returned.
+// If a file is replaced after planning, the query is replanned, unless that happens too often or
+// rows were already returned.
 func TestRemoteChanged(t *testing.T) {
 	replaced := "l/1.csv: was replaced while the query was starting; run the query again"
 	for name, tc := range map[string]struct {
@@ -530,7 +530,7 @@ func TestOpenerRefuses(t *testing.T) {
 }
 
 // Files committed by sinks stay pending until TakeWriters is called, and Abort discards them.
-// Appending works even if the file is not an input.
+// Appending works even if the file is not an input of the graph.
 func TestOpenerWriters(t *testing.T) {
 	_, far := client(t)
 	schema := types.Schema{{Name: "n", Type: types.INT}}
@@ -733,8 +733,8 @@ func TestOnlyTheLocalFileFails(t *testing.T) {
 	}
 }
 
-// appendingHandler is a result handler that appends the first rows to the source when it is
-// notified that the query is waiting for rows.
+// appendingHandler is a result handler. When it is notified that the query is waiting for rows, it
+// appends the first rows to the source.
 type appendingHandler struct {
 	*recorder
 	add func()

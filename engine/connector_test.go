@@ -19,7 +19,8 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// newCounter creates a test counter that has already ended, so that streams that read it terminate.
+// newCounter creates a test counter table that has already ended, so that any stream that reads it
+// terminates.
 func newCounter(t *testing.T, url string, size int64) *counter {
 	c := &counter{delivered: map[string]int64{}}
 	c.size.Store(size)

@@ -30,8 +30,9 @@ type StreamHandler interface {
 	// Stream is like Rows, but for an unbounded result. If the sink has a Flush() error method,
 	// that method is called when the rows written so far should become visible.
 	Stream(schema types.Schema) (connect.Sink, error)
-	// Table starts a result that replaces the previous one on Commit. It returns nil if the handler
-	// cannot display updating results, in which case the changed rows are sent to a Stream.
+	// Table starts a result that replaces the previous result when it is committed. It returns nil
+	// if the handler cannot display updating results. In that case, the changed rows are sent to
+	// the sink from the Stream method.
 	Table(schema types.Schema) (connect.Sink, error)
 }
 
@@ -107,7 +108,7 @@ func (s *Session) runContinuousQuery(ctx context.Context, q *analyze.Query, host
 		Now: cfg.Now, PreviewBytes: cfg.previewBytes, MemoryLimit: s.memoryLimit(), TimeZone: s.timeZone(),
 	}
 	env.IsReadOnly = cfg.StoreOnly || s.forbidden.changes != ""
-	env.OutboxLimit, _ = setting.ParseSize(s.settings["outbox_limit"]) // 0 if it is not set
+	env.OutboxLimit, _ = setting.ParseSize(s.settings["outbox_limit"]) // the limit is 0 if the setting is absent
 	env.MaxRejectedPercent, _ = strconv.ParseFloat(cmp.Or(s.settings["max_rejected_percent"], "5"), 64)
 	if j := s.job; j != nil {
 		env.Text, env.Job = j.Text, &stream.Job{Name: j.Name, Folder: j.Folder, Drain: j.Drain, Report: j.report}
@@ -230,7 +231,7 @@ func (s *Session) canWaitForSources(script *ast.Script, h Handler) bool {
 // was drained.
 var errNoRowsInTime = errors.New("the stream had no rows within the time limit")
 
-// waitForFirstRows calls the given wait callback outside the planning phase, under a separate time
+// waitForFirstRows calls the given callback outside the planning phase, under a separate time
 // limit.
 func (s *Session) waitForFirstRows(
 	ctx context.Context, cat *catalog, wait func(context.Context, func(string)) error, h Handler,
@@ -279,8 +280,8 @@ func (s *Session) hasStoppedQuery(
 	return cat.sources.ResumeStatement(ctx, statementText(st, src), s.params, tables)
 }
 
-// isSharedSink reports whether a sink in the syntax tree, before binding, names a target that all
-// nodes can reach.
+// isSharedSink reports whether a sink names a target that all nodes can reach. It examines the
+// syntax tree, before binding.
 func (s *Session) isSharedSink(sink *ast.Sink) bool {
 	if sink == nil || sink.Path == nil {
 		return false

@@ -101,7 +101,7 @@ func TestStreamIsBounded(t *testing.T) {
 				run := func(follow string) string {
 					src := "SET checkpoint_interval = 0s; FROM './ev.csv' " + follow + " " +
 						strings.ReplaceAll(q, "%s", follow)
-					if i == 2 { // also exercise keeping the state in the store
+					if i == 2 { // also test the case in which the state is kept in the store
 						cfg.Store = sdfs.Config{Dir: t.TempDir()}
 						src += " INTO 'out.csv'; FROM 'out.csv' (format = 'text')"
 					}

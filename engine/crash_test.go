@@ -100,7 +100,8 @@ func contents(t *testing.T, disk *disks.Disk) map[string]string {
 	return all
 }
 
-// prepared returns a disk that contains the files that the test query reads and replaces.
+// prepared returns a disk that holds the test query's input file and the files that the query
+// replaces.
 func prepared(t *testing.T) *disks.Disk {
 	t.Helper()
 	disk := disks.New()
@@ -154,7 +155,7 @@ func surviveCrashes(t *testing.T, query func(*disks.Disk) error) {
 			})
 			err := query(disk)
 			if !mutates {
-				break // crashing on a read is equivalent to crashing at the next write
+				break // a crash during a read is equivalent to a crash at the next write
 			}
 			got := mergePartFiles(contents(t, disk.Restart(variant == 0, uint64(variant-1)*uint64(at))))
 			switch {

@@ -61,8 +61,8 @@ func TestUpsertIntoEmptyJSONFile(t *testing.T) {
 	}
 }
 
-// The layout of a CSV file is detected from its rows. A file that an upsert has rewritten must
-// therefore be readable without relying on the old rows.
+// The layout of a CSV file is detected from its rows. After an upsert has rewritten a file, the
+// layout must therefore still be detectable from the new rows alone.
 func TestUpsertedCSVReadsBack(t *testing.T) {
 	for _, c := range []struct{ before, rows, key, want string }{
 		{"a,1\nb,2\nc,3\n", "'a' AS column0, 'n/a' AS column1", "column0", "column0,column1\nb,2\nc,3\na,n/a\n"},

@@ -16,8 +16,8 @@ var (
 	option = regexp.MustCompile(`; use (\(.*\)) to read`)
 )
 
-// TestCuresRead applies the fixes that notices suggest for string columns containing numbers or
-// dates. A fix is either an expression or a file option.
+// TestCuresRead tests string columns that contain numbers or dates. It applies the fix that the
+// column's notice suggests. A fix is either an expression or a file option.
 func TestCuresRead(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, tc := range []struct{ values, want string }{

@@ -30,8 +30,8 @@ import (
 )
 
 // remoteTaskValues is the number of values that one cluster task reads if the table's row count is
-// known. It amounts to about 50 ms of work. Distributing smaller amounts of work would cost about
-// as much as it saves, and would take slots from other queries.
+// known. Reading that many values takes about 50 ms. Distributing smaller amounts of work would
+// cost about as much as it saves, and would take slots from other queries.
 const remoteTaskValues = 16 << 20
 
 // Config configures an Engine. The zero value of each field selects its default.
@@ -47,14 +47,15 @@ type Config struct {
 	NoPrograms   bool             // reject TRANSFORM USING EXEC, as servers do by default
 	Run          GraphRunner      // runs graphs; default: task.RunGraph, in this process
 	Store        sdfs.Config      // embedded file store, opened on first use; disabled if its Dir is empty
-	Files        *sdfs.Store      // file store to use instead of the Store field; the caller closes it
-	Remote       bool             // the Run function executes on other machines, which cannot read local files
+	Files        *sdfs.Store      // a file store to use instead of the embedded one; the caller closes it
+	Remote       bool             // set if the Run function executes on other machines, which cannot read local files
 	Listings     ClusterListing   // cluster listings for SHOW; nil without a cluster
 	Jobs         Jobs             // the server's continuous jobs; nil without a server
 
-	StoreOnly bool // queries come from other users and may write only to the store in the Files field
+	StoreOnly bool // set if queries come from other users; they may then write only to the store in Files
 
-	External *places.ExternalClients // remote storage clients; default: all kinds, with secrets from the environment
+	// remote storage clients; by default all kinds are enabled, with secrets from the environment
+	External *places.ExternalClients
 
 	// SharedMemory is a budget for the whole process. Parsing and planning count against it, and so
 	// does execution unless the engine is Remote. If it is nil, there is no shared budget.
@@ -78,10 +79,10 @@ type ClusterListing func(ctx context.Context, what string) (listing.Table, error
 // A GraphRunner runs a graph to completion, like task.RunGraph.
 //
 // If the engine is Remote, the graph's Inputs field lists the files to read, and the runtime's
-// Validate field lists the files that the runner must first verify to be current. The runner then
-// writes only to the file store and does not use the runtime's Opener. The files are visible once
-// it returns without an error. It reports statistics and memory usage through Stats.Set and
-// Memory.Report.
+// Validate field lists the files whose versions the runner must check first. The runner then writes
+// only to the file store and does not use the runtime's Opener. The written files are visible once
+// the runner returns without an error. The runner reports statistics and memory usage through
+// Stats.Set and Memory.Report.
 type GraphRunner func(context.Context, *dag.Graph, *task.Runtime, *task.Stats) (*task.Report, error)
 
 // DefaultSplitBytes is the default size of the splits in which tasks read a file. It is large
@@ -168,7 +169,7 @@ type Session struct {
 	params      map[string]string
 	typed       *analyze.TypedParameters // nil if there are no typed parameters
 	settings    map[string]string
-	checkedZone string // while a script is being checked, the time zone from its last SET, if any
+	checkedZone string // the time zone from the script's last SET, if any; used while the script is being checked
 	env         analyze.Env
 	seen        completion.FileCache // cache of the files that were inspected for completion
 	text        string               // text of the running statement

@@ -47,7 +47,7 @@ func TestEnough(t *testing.T) {
 	}
 }
 
-// A bad row is not an error if the LIMIT is satisfied by earlier rows, no matter how far other
+// An invalid row does not cause an error if earlier rows satisfy the LIMIT, no matter how far other
 // tasks have read ahead.
 func TestEnoughBeforeFault(t *testing.T) {
 	t.Chdir(t.TempDir())

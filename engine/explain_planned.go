@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// A plannedFile is a file that an explained statement would write if it ran. Later statements may
-// read the file.
+// A plannedFile is a file that a statement under EXPLAIN would write if it ran. Later statements
+// may read the file.
 type plannedFile struct {
 	path  string
 	table *analyze.Table

@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/engine"
 )
 
-// Under EXPLAIN, a statement can read exactly those files that earlier statements would write,
-// however the path is spelled. No file is written.
+// Under EXPLAIN, a statement can read the files that earlier statements would write, and no others,
+// regardless of how the path is spelled. No file is written.
 func TestExplainScript(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const write = "FROM range(3) TRANSFORM value AS n, value % 2 AS k INTO "

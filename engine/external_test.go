@@ -26,8 +26,8 @@ import (
 	"github.com/rainsql/rainsql/test/objectstore"
 )
 
-// outside starts an HTTP server that serves the working directory, as well as an object store and
-// an engine that can reach both.
+// outside starts an HTTP server that serves the working directory, an object store, and an engine
+// that can reach both of them.
 func outside(t *testing.T) (web string, objects *objectstore.Server, e *engine.Engine, log *bytes.Buffer) {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -264,7 +264,7 @@ func TestFollowedObjects(t *testing.T) {
 			}
 		}
 		var got string
-		for range 100 { // each run ends at its time limit, possibly before it has read everything
+		for range 100 { // repeat, because each run ends at its time limit, possibly before it has read everything
 			if _, err := ask(t, e, "SET time_limit = '100ms'; FROM 's3://b/*.csv' FOLLOW INTO 'all.csv'"); err != nil {
 				t.Fatal(err)
 			}

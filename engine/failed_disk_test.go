@@ -43,13 +43,13 @@ func TestFailedCallsOfDisk(t *testing.T) {
 	} {
 		t.Run(text, func(t *testing.T) {
 			tasks := 2
-			// With parallelism, the row order or the sums would vary.
+			// Avoid parallelism for these scripts, because the row order or the sums would vary.
 			if strings.Contains(text, "INSERT") || strings.Contains(text, "key") ||
 				strings.Contains(text, "SUMMARIZE") {
 				tasks = 1
 			}
-			// The outcome helper runs the script with one failing operation, and returns its output
-			// and the resulting files.
+			// This helper runs the script with one failing operation, and returns the script's
+			// output and the resulting files.
 			outcome := func(at int) (calls int, out string, files map[string]string, err error) {
 				disk := prepared.Restart(true, 0)
 				cfg := Store(disk).Store

@@ -28,8 +28,8 @@ func (c *storeCalls) add(call string) {
 	*c = append(*c, struct{ call, from string }{call, fmt.Sprint(call, stack[:runtime.Callers(1, stack[:])])})
 }
 
-// worthFailing yields the 1-based indexes of the first and last call from each call site. Failing
-// the calls in between would have the same effect.
+// worthFailing yields the 1-based indexes of the first and last call from each call site. The calls
+// in between are omitted, because failing them would have the same effect.
 func (c storeCalls) worthFailing(yield func(int, string) bool) {
 	first, last := map[string]int{}, map[string]int{}
 	for i, call := range c {
@@ -48,7 +48,7 @@ func (c storeCalls) worthFailing(yield func(int, string) bool) {
 // A storeUse is a session operation that uses the file store.
 type storeUse struct {
 	name   string
-	spared string // calls whose failure may be ignored
+	spared string // the store calls whose failure the operation may ignore
 	do     func(ctx context.Context, s *engine.Session, h *recorder) error
 }
 

@@ -61,8 +61,7 @@ func TestStreamSurvivesFailedStore(t *testing.T) {
 		{text: "FROM 'ev.csv' (on_error = 'skip') FOLLOW AGGREGATE count(*) AS c BY k INTO 'out.csv'", job: true},
 	} {
 		t.Run(tc.text, func(t *testing.T) {
-			// The follow helper runs the stream over part of the input, with one failing store
-			// call.
+			// This helper runs the stream over part of the input, with one failing store call.
 			follow := func(text string, disk *disks.Disk, cuts []int64, at int) (calls storeCalls, err error) {
 				cfg := Store(disk)
 				own, err := sdfs.Open(t.Context(), cfg.Store)
@@ -114,7 +113,8 @@ func TestStreamSurvivesFailedStore(t *testing.T) {
 			for at, what := range calls.worthFailing {
 				disk := begun.Restart(true, 0)
 				_, err := follow(tc.text, disk, []int64{2 * size / 3, size}, at)
-				// Errors are ignored while a file is being checked for new columns.
+				// A read error may go unreported, because errors are ignored while a file is being
+				// checked for new columns.
 				if err == nil && !strings.HasPrefix(what, "Read") {
 					if sparedFiles++; tc.other == "" || !strings.HasPrefix(what, "Open") || sparedFiles > 1 {
 						t.Errorf("%s: there is no error", what)

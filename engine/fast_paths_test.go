@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// in is a test helper that runs a script on two cores and returns the rows without the header. Each
+// in is a test helper. It runs a script on two cores and returns the rows without the header. Each
 // % in the script is replaced by dir.
 func in(t *testing.T, dir, text string) string {
 	t.Helper()
@@ -31,9 +31,9 @@ func in(t *testing.T, dir, text string) string {
 // row is a row of the table that the sample helper writes.
 type row struct {
 	n, v int64  // the values of v are shuffled and have duplicates
-	null bool   // v and the columns derived from it are NULL
-	nan  bool   // f is NaN
-	text string // v as a decimal string, which is also the suffix of column s
+	null bool   // if set, column v and the columns derived from it are NULL
+	nan  bool   // if set, column f is NaN
+	text string // the value of v as a decimal string, which is also the suffix of column s
 }
 
 func (r row) f() float64 {
@@ -175,7 +175,7 @@ func TestFirstRows(t *testing.T) {
 }
 
 // The result of per-group top-k matches a sort within each group. If rows tie, the first one in the
-// file is kept, except that rank keeps all of them.
+// file is kept, except that the rank function keeps all of them.
 func TestFirstRowsOfGroups(t *testing.T) {
 	dir := t.TempDir()
 	rows := sample(t, dir)
@@ -229,7 +229,7 @@ func TestQuantilesOfGroups(t *testing.T) {
 	}
 	var want []string
 	for g, of := range groups {
-		slices.SortFunc(of, func(a, b float64) int { return -cmp.Compare(-a, -b) }) // NaN last
+		slices.SortFunc(of, func(a, b float64) int { return -cmp.Compare(-a, -b) }) // sort NaN last
 		slices.SortStableFunc(of, func(a, b float64) int {
 			return cmp.Compare(strconv.FormatBool(a != a), strconv.FormatBool(b != b))
 		})
@@ -249,7 +249,8 @@ func TestQuantilesOfGroups(t *testing.T) {
 	}
 }
 
-// Integer keys use an array, a bitmap or a hash table, depending on how dense the values are.
+// Integer keys are stored in an array, a bitmap or a hash table, depending on how dense the values
+// are.
 func TestIntegerKeys(t *testing.T) {
 	const n, far = 100_000, 1 << 40
 	for _, step := range []int64{1, 50, far} {

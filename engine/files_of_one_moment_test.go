@@ -29,8 +29,9 @@ func replaceBoth(t *testing.T, s *sdfs.Store, n int) {
 	check(t, s.Commit(t.Context(), writers...))
 }
 
-// TestFilesOfOneMoment atomically replaces two files at each store call in turn while a query reads
-// both. The query must see either both old versions or both new ones.
+// TestFilesOfOneMoment runs a query that reads two files, and atomically replaces both files at
+// each of the query's store calls in turn. The query must see either both old versions or both new
+// ones.
 func TestFilesOfOneMoment(t *testing.T) {
 	for _, query := range []string{
 		"FROM 'a.csv' UNION ALL (FROM 'b.csv')",

@@ -12,7 +12,7 @@ import (
 )
 
 // A query resumes if the directory that holds its files is renamed or moved to another disk. If the
-// files are copied instead, it restarts from scratch.
+// files are copied instead, the query restarts from scratch.
 func TestMovedFolder(t *testing.T) {
 	base := t.TempDir()
 	t.Chdir(base)
@@ -66,7 +66,7 @@ func TestMovedFolder(t *testing.T) {
 	add("b/x.csv", "3\n")
 	run("b", "3\n")
 	check(os.CopyFS("c", os.DirFS("b")))
-	run("c", "1\n2\n3\n") // the originals still exist, so these are different files
+	run("c", "1\n2\n3\n") // the originals still exist, so the copies count as different files
 	check(os.RemoveAll("c"))
 	check(os.CopyFS("d", os.DirFS("b")))
 	check(os.RemoveAll("b"))

@@ -16,8 +16,8 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// A query waits for the first rows in order to infer the schema of its source, unless the query has
-// an unrelated error.
+// A query waits for the first rows of its source in order to infer the schema. It does not wait if
+// it has an unrelated error.
 func TestAwaitedSources(t *testing.T) {
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)

@@ -131,8 +131,8 @@ func TestLaterFiles(t *testing.T) {
 	}
 }
 
-// FOLLOW FROM END skips existing rows, except for a partially written one. Files that appear later
-// are read from the start.
+// FOLLOW FROM END skips existing rows, except for a row that is only partially written. Files that
+// appear later are read from the start.
 func TestFromEnd(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("a.csv", []byte("id\n1\n2\n3"), 0o600); err != nil {

@@ -96,7 +96,8 @@ func TestRangeStyles(t *testing.T) {
 	}
 }
 
-// The file changes after the first request, and the headers show little or no sign of the change.
+// The file changes after the first request, but the response headers show little or no sign of the
+// change. The reader must not mix data from the two versions.
 func TestVersionsAreNotMixed(t *testing.T) {
 	const date = "Mon, 02 Jan 2006 15:04:05 GMT"
 	for name, c := range map[string]struct {
@@ -166,8 +167,8 @@ func TestContentEncodings(t *testing.T) {
 }
 
 func TestZstdContentEncodingWithHugeWindow(t *testing.T) {
-	// The frame helper builds a zstd frame with one raw block. The upper five bits of the sixth
-	// byte hold a number n, which encodes a window size of 2^(10+n) bytes.
+	// This helper builds a zstd frame with one raw block. The upper five bits of the sixth byte
+	// hold a number n, which encodes a window size of 2^(10+n) bytes.
 	frame := func(windowLog byte) string {
 		return "\x28\xb5\x2f\xfd\x00" + string([]byte{(windowLog - 10) << 3}) + "\x21\x00\x00n\n1\n"
 	}

@@ -15,8 +15,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// A query that is interrupted while it postpones the rewrite of a large result writes that result
-// before it stops.
+// A query may postpone rewriting a large result. If it is interrupted during that time, it must
+// write the result before it stops.
 func TestInterruptWritesPostponedResult(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const keys = 50_000
@@ -30,8 +30,8 @@ func TestInterruptWritesPostponedResult(t *testing.T) {
 	_, err := enginetest.Run(t, engine.Config{}, nil, "test", "SELECT 1 AS one INTO './idle.parquet'")
 	check(t, err)
 
-	// The first epoch appears to take a minute, and the clock then stands still. The followed table
-	// keeps the query running after the end of n.csv.
+	// The first epoch appears to take a minute, and the clock then stands still. The query also
+	// follows a table, which keeps it running after it has read all of n.csv.
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	var epochs atomic.Int64

@@ -103,14 +103,15 @@ type Job struct {
 	Tell func(JobStatus)
 }
 
-// JobStatus describes the progress of a job. The counters cover the job's entire lifetime. The Read
-// counter includes rows that were used, filtered out, late, missing an event time, or skipped.
+// JobStatus describes the progress of a job. The counters cover the job's entire lifetime. The
+// counter named Read includes rows that were used, filtered out, late, missing an event time, or
+// skipped.
 type JobStatus struct {
 	StreamCounts
 	Filtered  int64
 	Recent    recentRows
 	Lag       int64         // unread bytes
-	LagTime   time.Duration // how long there have been unread bytes
+	LagTime   time.Duration // how long the job has had unread bytes
 	Files     int
 	State     int64         // state size in bytes
 	Took      time.Duration // duration of the last epoch
@@ -129,7 +130,8 @@ type JobStatus struct {
 // OperatorState holds the stored size of one operator state in a job.
 type OperatorState = stream.OperatorState
 
-// Operators returns the size of each of the job's states, in the order in which rows pass them.
+// Operators returns the size of each of the job's operator states, in the order in which rows pass
+// through the operators.
 func (s JobStatus) Operators() []OperatorState {
 	if s.operators == nil {
 		return nil
@@ -147,7 +149,8 @@ func (s JobStatus) Warnings() []connector.Warning {
 
 type recentRows struct{ Read, Late int64 }
 
-// untilDrained returns a context that ends with errNoRowsInTime when the job is drained.
+// untilDrained returns a context that is canceled with the cause errNoRowsInTime when the job is
+// drained.
 func (j *Job) untilDrained(ctx context.Context) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {
@@ -201,14 +204,15 @@ func (e *Engine) RunJob(ctx context.Context, job Job) error {
 	return s.Run(ctx, "job", job.Text, &jobHandler{log: e.cfg.Log})
 }
 
-// ReleaseJobResources removes what dropped jobs have created in other systems, such as replication
-// slots. The jobExists function reports whether the job with the given Folder still exists.
+// ReleaseJobResources removes the resources that dropped jobs created in other systems, such as
+// replication slots. The jobExists function reports whether the job with the given directory
+// (Job.Folder) still exists.
 func (e *Engine) ReleaseJobResources(ctx context.Context, jobExists func(folder string) (bool, error)) error {
 	return stream.ReleaseResources(ctx, places.NewSessionOpener(e.store, false), jobExists)
 }
 
-// CheckJobResources returns the problems with what a job that is not running has created in other
-// systems.
+// CheckJobResources returns any problems with the resources that a job has created in other
+// systems. It is meant for a job that is not running.
 func (e *Engine) CheckJobResources(ctx context.Context, folder string) []connector.Warning {
 	return stream.CheckResources(ctx, places.NewSessionOpener(e.store, false), folder)
 }
@@ -345,7 +349,8 @@ func (s *Session) createJob(ctx context.Context, cat *catalog, m *analyze.Create
 		if err := s.waitForRestore(ctx, cat, m.Name); err != nil {
 			return err
 		}
-		does = "is restored and will process all rows after the savepoint, including those that the original job " +
+		does = "has been restored and will process all rows after the savepoint, " +
+			"including those that the original job " +
 			"already wrote"
 	}
 	for _, loss := range losses {

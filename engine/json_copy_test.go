@@ -13,7 +13,8 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// Copying JSON preserves every key, null and digit, as decoded by encoding/json.
+// Copying JSON preserves every key, null and digit. The test compares the values after decoding
+// them with encoding/json.
 func TestJSONCopy(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for seed := range uint64(60) {

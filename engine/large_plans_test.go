@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// TestRulesForLargeInputs checks the optimizations that small inputs do not reach. The expected
+// TestRulesForLargeInputs checks the optimizations that apply only to large inputs. The expected
 // results are from DuckDB.
 func TestRulesForLargeInputs(t *testing.T) {
 	t.Chdir(t.TempDir())
@@ -43,7 +43,7 @@ func TestRulesForLargeInputs(t *testing.T) {
 			"shop,n\n,0\n",
 		},
 		{
-			"", // the sums by both keys would overflow
+			"", // summing by both keys would overflow
 			`SELECT sum(CAST(CASE WHEN a = b THEN '9e15' ELSE '-9e15' END AS DECIMAL(38, 18))) = 0 AS zero
 				FROM './pairs.parquet' GROUP BY GROUPING SETS ((a), (b))`,
 			"zero\ntrue\ntrue\ntrue\ntrue\n",

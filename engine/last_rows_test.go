@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// The latest rows of a time-ordered file are found by reading from its end. Ties keep file order,
-// and out-of-order rows are not missed.
+// The latest rows of a time-ordered file are found by reading the file from its end. Rows that tie
+// stay in file order, and out-of-order rows are not missed.
 //
 // In rows 0 to 199,999, column t is the row number divided by 3, with two exceptions: row 500 has
 // 66,666, like the last two rows, and row 777 has NULL.

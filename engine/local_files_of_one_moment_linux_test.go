@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/test/syscalls"
 )
 
-// TestLocalFilesOfOneMoment replaces two local files at each system call in turn while a query over
-// both is planned.
+// TestLocalFilesOfOneMoment plans a query over two local files, and replaces both files at each
+// system call of the planning in turn.
 func TestLocalFilesOfOneMoment(t *testing.T) {
 	t.Chdir(t.TempDir())
 	write := func(ending, text string) {

@@ -25,8 +25,8 @@ func usableMemory(root fs.FS) int64 {
 }
 
 // cgroupMemoryLimit returns the lowest memory limit of this process's cgroups, or 0 if there is no
-// limit. Containers and systemd units with MemoryMax set such a limit, and a process that exceeds
-// it is killed.
+// limit. Containers and systemd units with MemoryMax set such a limit, and the kernel kills a
+// process that exceeds the limit.
 func cgroupMemoryLimit(root fs.FS) (least int64) {
 	groups, err := fs.ReadFile(root, "proc/self/cgroup")
 	if err != nil {

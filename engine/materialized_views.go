@@ -71,8 +71,8 @@ func (cat *catalog) noteStaleView(ctx context.Context, name string) {
 
 // jobStatuses is implemented by Jobs that can report the status of a job.
 type jobStatuses interface {
-	// Status returns a job's status as shown by SHOW JOBS, and its most recent error, or "" if it
-	// has not failed.
+	// Status returns a job's status, as shown by SHOW JOBS, and the job's most recent error. The
+	// error is "" if the job has not failed.
 	Status(ctx context.Context, name string) (status, lastError string, err error)
 }
 
@@ -83,7 +83,9 @@ func (s *Session) createMaterializedView(ctx context.Context, cat *catalog, m *a
 		return err
 	}
 	settings := maps.Clone(s.settings)
-	delete(settings, "time_limit") // time_limit is meant for this statement, and would otherwise keep stopping the job
+	// time_limit is meant for this statement only; if the job inherited it, the job would keep
+	// stopping
+	delete(settings, "time_limit")
 	if err := cat.jobs.Create(ctx, m.Name, m.Text, params, settings); err != nil {
 		return err
 	}

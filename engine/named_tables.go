@@ -21,8 +21,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// TablesOfName implements analyze.Catalog. Without a cluster, it searches the current directory
-// after the store.
+// TablesOfName implements analyze.Catalog. Without a cluster, it searches the store first and then
+// the current directory.
 func (cat *catalog) TablesOfName(ctx context.Context, name string) ([]string, error) {
 	found, err := cat.findTables(ctx, name, false)
 	if err != nil || len(found) == 0 || registry.Lookup(found[0]).Managed {
@@ -50,8 +50,8 @@ func nameMatcher(name string, anyCase bool) func(string) bool {
 }
 
 // storedTables returns the tables and views in the store that have the given name. The store lists
-// files by prefix, so it takes two listings to cover the name's first letter in uppercase and in
-// lowercase. All lookups in a statement share the listings.
+// files by prefix, so two listings are needed: one for the name's first letter in uppercase and one
+// for it in lowercase. All lookups in a statement share the listings.
 func (cat *catalog) storedTables(ctx context.Context, name string, anyCase bool) ([]string, error) {
 	_, size := utf8.DecodeRuneInString(name)
 	var rest strings.Builder

@@ -16,7 +16,7 @@ import (
 )
 
 // testConcurrentMoves starts six writers on an empty table. In every round, each writer moves the
-// shared keys 0 to 2 to a new partition and adds one unique key.
+// keys 0 to 2, which all writers share, to a new partition. It also adds one unique key.
 func testConcurrentMoves(t *testing.T, table string, newEngine func() *engine.Engine) {
 	const writers, rounds = 6, 2
 	glob := strings.Replace(table, "{part}", "*", 1)
@@ -61,8 +61,8 @@ func TestS3ConcurrentPartitionedUpserts(t *testing.T) {
 	})
 }
 
-// A script is planned before it runs, so the upsert has not read a partition that is created after
-// planning.
+// A script is planned before it runs. If a partition is created after planning, the upsert has not
+// read it, and must keep it.
 func TestUpsertKeepsPartitionCreatedAfterPlanning(t *testing.T) {
 	_, _, e, _ := outside(t)
 	for _, dir := range []string{"./t/", "t/", "s3://b/t/"} {

@@ -19,8 +19,8 @@ const (
 	// freePlanningBytes is the planning memory that does not count against memory_limit, so that
 	// small statements run under any limit.
 	freePlanningBytes = 1 << 20
-	// sharedPlanningStep is the granularity of reservations in Config.SharedMemory, which batches
-	// the updates.
+	// sharedPlanningStep is the granularity of reservations in Config.SharedMemory. Reserving in
+	// steps reduces the number of updates.
 	sharedPlanningStep = 32 << 10
 	// maxPlanningText limits the length of the text that Config.OnPlanning receives.
 	maxPlanningText = 4 << 10
@@ -37,7 +37,7 @@ type planningBudget struct {
 	exempt      int64 // bytes that do not count against memoryLimit
 	used        int64 // the sum of the per-part fields below
 	shared      *op.Memory
-	sharedBytes int64 // bytes reserved in the shared budget: the value of used, rounded up
+	sharedBytes int64 // bytes reserved in the shared budget; equal to the field named used, rounded up
 	exhausted   error // the error from the first failed reservation
 
 	syntax    int64 // tokens and syntax trees
@@ -46,15 +46,15 @@ type planningBudget struct {
 	graph     int64 // the current optimized plan and its stage graph
 	collected int64 // the latest result of QueryValues or QueryRows
 
-	// The ctx field is canceled when a planning phase is interrupted. It is not canceled when a
-	// phase finishes, because the analyzer and the files that it opens keep the context for the
-	// whole script. It is nil if phases are not limited.
+	// The context in this field is canceled when a planning phase is interrupted. It is not
+	// canceled when a phase finishes, because the analyzer and the files that it opens keep the
+	// context for the whole script. It is nil if phases are not limited.
 	ctx       context.Context
 	interrupt context.CancelCauseFunc
 	timeLimit string     // value of the time_limit setting
 	timer     *timeLimit // timer of the current phase
 	endPhase  func()     // nil outside a phase
-	untimed   bool       // a continuous query is running; its epochs are planned without phases
+	untimed   bool       // set while a continuous query is running; its epochs are planned without phases
 }
 
 func newPlanningBudget(s *Session) *planningBudget {
@@ -204,7 +204,7 @@ func planningText(src string) string {
 	if len(src) <= maxPlanningText {
 		return secrets.Mask(src)
 	}
-	// Drop a truncated URL, because its password could not be masked: a password is recognized only
+	// Drop a truncated URL. Its password could not be masked, because a password is recognized only
 	// if "@" follows it.
 	text := src[:maxPlanningText]
 	if word := strings.LastIndexAny(text, " \t\r\n'\"") + 1; strings.Contains(text[word:], "://") { //nolint:storagekind // only to mask it

@@ -64,8 +64,8 @@ func (funcSink) Abort() error                               { return nil }
 func (funcSink) Bytes() int64                               { return 0 }
 
 // textRowSink passes each row to the add callback as strings, with nil for NULL. It allocates each
-// row separately, because a recursive query with UNION may keep only a few rows of a batch, and
-// shared buffers would retain the others without accounting for them.
+// row separately, because a recursive query with UNION may keep only a few rows of a batch. With
+// shared buffers, the other rows would stay in memory without being accounted for.
 func textRowSink(add func(row []*string) error) funcSink {
 	return func(cols []arrow.Array, rows int) error {
 		var buf []byte

@@ -15,7 +15,8 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// A writtenColumn generates human-formatted values and the number or timestamp that they represent.
+// A writtenColumn generates values in a human-readable format, along with the number or timestamp
+// that each value represents.
 type writtenColumn func(row int) (written string, value any)
 
 func oneOf[T any](r *rand.Rand, list ...T) T { return list[r.IntN(len(list))] }

@@ -23,7 +23,8 @@ func TestRejectsOfFiles(t *testing.T) {
 		},
 	} {
 		check(t, os.WriteFile(name, []byte(c.text), 0o600))
-		// The invalid column is checked although the query does not use it.
+		// The column with the invalid value is checked even though the query does not use that
+		// column.
 		got, err := enginetest.Run(t, engine.Config{}, nil, "test",
 			"FROM './"+name+"' (columns = (n INT)) REJECTS INTO './bad.parquet' TRANSFORM k; "+
 				"SELECT line, position, text FROM './bad.parquet' WHERE reason <> '' ORDER BY line")
@@ -33,7 +34,8 @@ func TestRejectsOfFiles(t *testing.T) {
 	}
 }
 
-// A source without valid rows must pass its rejected rows on while it is being read.
+// A source that has no valid rows must emit its rejected rows while it is being read, not only at
+// the end.
 func TestOnlyRejects(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const rows = 60_000

@@ -26,8 +26,8 @@ var errReplan = errors.New("the statement must be planned again")
 
 // replan is the only loop that plans a statement or script more than once. Whenever the attempt
 // callback returns errReplan, replan drops all cached file information and tries again. Each reason
-// for replanning must either count against a retry limit or change the catalog so that it cannot
-// recur.
+// for replanning must either count against a retry limit or change the catalog in a way that
+// prevents the same reason from recurring.
 func (cat *catalog) replan(attempt func() error) error {
 	for {
 		if err := attempt(); !errors.Is(err, errReplan) {
@@ -39,9 +39,9 @@ func (cat *catalog) replan(attempt func() error) error {
 	}
 }
 
-// bindStable calls the bind callback in the replan loop. It also retries in two cases that can
-// occur in any binding: a query that ran during planning disproved an inferred type, or a file was
-// replaced between two reads.
+// bindStable calls the given callback within the replan loop. It also retries in two cases that can
+// occur whenever a statement is bound: a query that ran during planning showed that an inferred
+// type is wrong, or a file was replaced between two reads.
 func (cat *catalog) bindStable(ctx context.Context, bind func() error) error {
 	changes := 0
 	return cat.replan(func() error {
@@ -70,14 +70,14 @@ func (s *Session) runWithReplanning(
 	cat.wrongGuesses.now = nil // later statements were planned before these types were corrected
 	var (
 		runs, inconsistent int
-		failure            error            // error of the previous run, until a new plan is bound
+		failure            error            // the error from the previous run; kept until a new plan is bound
 		seen               *places.Versions // file versions used by the previous run
 	)
 	err := cat.replan(func() (err error) {
 		if meaning == nil {
 			switch meaning, err = bind(); {
 			case err != nil && errors.Is(failure, connect.ErrGuess) && !errors.Is(failure, connect.ErrOdd):
-				return failure // an error about the mismatched row is more helpful than one about the wider type
+				return failure // an error about the mismatched row is more helpful than an error about the widened type
 			case err != nil:
 				return err
 			case cat.invalidateGuesses(failure, seen):

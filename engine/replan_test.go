@@ -15,8 +15,9 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// A statement is retried if its files change concurrently. Writers retry many times and readers
-// only a few. There is no retry once rows have been returned or the context is canceled.
+// A statement is retried if its files change concurrently. A statement that writes is retried many
+// times, and one that only reads is retried a few times. There is no retry once rows have been
+// returned or the context is canceled.
 func TestReplannedStatements(t *testing.T) {
 	const many = 10 // more failures than a reader's retry limit
 	const piped = "FROM t TEE INTO '" + os.DevNull + "' (format = 'csv') INTO 'out.csv'"

@@ -53,7 +53,7 @@ func TestGoesOnWithOtherOptions(t *testing.T) {
 	if err := run("k,n\na,1\nb,2\n", ""); err != nil {
 		t.Fatal(err)
 	}
-	for range 2 { // the second run could infer types from the whole file
+	for range 2 { // run twice, because the second run could infer the types from the whole file
 		if err := run("a,x\n", ""); err == nil || !strings.Contains(err.Error(), "value 'x' is not a valid INT") {
 			t.Errorf("x among numbers: %v", err)
 		}
@@ -107,8 +107,8 @@ func TestJobGoesOn(t *testing.T) {
 	}
 }
 
-// Verbs after an AGGREGATE affect the output but not the state, so a query that replaces the job's
-// query sees all groups.
+// Verbs after an AGGREGATE affect the output but not the state. If the job's query is replaced, the
+// new query therefore sees all groups.
 func TestJobKeepsAllGroups(t *testing.T) {
 	for _, behind := range []string{
 		"FILTER k = 'a'", "JOIN (FROM range(1) TRANSFORM 'a' AS k) USING (k)",
@@ -136,8 +136,8 @@ func TestJobKeepsAllGroups(t *testing.T) {
 	}
 }
 
-// A job cannot resume with windows of a different size, kind or time column. An equivalent spelling
-// is accepted.
+// A job cannot resume with windows of a different size, kind or time column. A different way of
+// writing the same windows is accepted.
 func TestJobKeepsWindows(t *testing.T) {
 	t.Chdir(t.TempDir())
 	g := &growing{t: t}

@@ -13,8 +13,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// Two options of CREATE JOB are stored among the job's settings. A server that does not know them
-// fails the job, rather than running it from the beginning.
+// Two options of CREATE JOB are stored among the job's settings. A server that does not recognize
+// these settings fails the job instead of running it from the beginning.
 const (
 	savepointSetting = "savepoint"
 	stateLossSetting = "allow_state_loss"
@@ -65,11 +65,12 @@ func (s *Session) createSavepoint(ctx context.Context, cat *catalog, m *analyze.
 	if err != nil {
 		return fmt.Errorf("cannot write the savepoint; remove any files in '%s' before you try again: %w", m.Dir, err)
 	}
-	h.Notice(fmt.Sprintf("savepoint '%s' holds job %s as of epoch %d", m.Dir, m.Job, epoch))
+	h.Notice(fmt.Sprintf("savepoint '%s' contains the state of job %s as of epoch %d", m.Dir, m.Job, epoch))
 	return nil
 }
 
-// restoreSavepoint copies a job's savepoint to its directory, unless the job has a checkpoint.
+// restoreSavepoint copies a job's savepoint to the job's directory, unless the job already has a
+// checkpoint.
 func (cat *catalog) restoreSavepoint(ctx context.Context, job *Job) error {
 	from := job.Settings[savepointSetting]
 	if from == "" {
@@ -88,8 +89,8 @@ func (cat *catalog) restoreSavepoint(ctx context.Context, job *Job) error {
 	return nil
 }
 
-// waitForRestore blocks until a new job has its own copy of its savepoint. If that fails, it drops
-// the job.
+// waitForRestore blocks until a new job has made its own copy of the savepoint. If the copy fails,
+// waitForRestore drops the job.
 func (s *Session) waitForRestore(ctx context.Context, cat *catalog, name string) error {
 	dir, err := cat.jobs.Folder(ctx, name)
 	if err != nil {

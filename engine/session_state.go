@@ -59,7 +59,7 @@ func (s *Session) SetTypedParam(name string, value *expr.Literal) {
 }
 
 // Describe returns the result columns of the given query, like Schema. It also returns the inferred
-// types of the parameters listed in the unknown argument.
+// types of the parameters listed in the argument named unknown.
 func (s *Session) Describe(
 	ctx context.Context, text string, unknown []string,
 ) (columns types.Schema, params []types.Type, err error) {

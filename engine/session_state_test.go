@@ -50,8 +50,8 @@ func TestSessionState(t *testing.T) {
 	}
 }
 
-// Plans for older servers skip both the rules that they do not support and the rules that the
-// configuration disables.
+// A plan for older servers skips the optimizer rules that those servers do not support, as well as
+// the rules that the configuration disables.
 func TestDisabledRules(t *testing.T) {
 	s := New(Config{DisableRules: map[string]bool{"join-order": true, "push-filters": false, "nested-fields": false}}).
 		NewSession(nil)
@@ -90,8 +90,8 @@ func TestWrongGuessOfPlanning(t *testing.T) {
 	}
 }
 
-// A rejected plan forces inference from all rows only if no file has changed, because a change
-// would explain the rejection.
+// If the cluster rejects a plan, the types are inferred from all rows only if no file has changed.
+// A changed file would already explain the rejection.
 func TestRejectedPlanOfChangedFiles(t *testing.T) {
 	versionsWith := func(generation uint64) *places.Versions {
 		v := places.NewVersions()

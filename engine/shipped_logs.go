@@ -71,8 +71,8 @@ func (cat *catalog) pruneShippedLogs(ctx context.Context, plan *logical.Sink, no
 const maxPlanningDelay = 24 * time.Hour
 
 // canHaveMatchingLines reports whether any line of a log file can pass the scan's filter. It
-// evaluates the filter with the values in the file's name. No line can pass if the result is false
-// regardless of when the query runs.
+// evaluates the filter with the values in the file's name. If the filter is false regardless of
+// when the query runs, no line can pass.
 func canHaveMatchingLines(ctx context.Context, s *logical.Scan, log shippedlogs.File, now time.Time) bool {
 	for _, at := range []time.Time{now, now.Add(maxPlanningDelay)} {
 		cond, err := expr.Fold(ctx, expr.Rewrite(s.Filter, func(e expr.Expr) expr.Expr {
@@ -100,7 +100,8 @@ func canHaveMatchingLines(ctx context.Context, s *logical.Scan, log shippedlogs.
 	return false
 }
 
-// valueFromFileName replaces a column with its value from the file's name, if the name contains it.
+// valueFromFileName replaces a column reference with the column's value, if that value is encoded
+// in the file's name.
 func valueFromFileName(s *logical.Scan, log shippedlogs.File, c *expr.Column) expr.Expr {
 	switch storedColumnName(s, c) {
 	case "node":

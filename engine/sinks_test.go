@@ -187,8 +187,8 @@ func TestNothingTogether(t *testing.T) {
 	})
 }
 
-// A scan that feeds two ordered outputs does not deadlock when a filter before one of them drops
-// long runs of rows.
+// A scan feeds two ordered outputs. It must not deadlock if a filter before one of the outputs
+// drops long sequences of rows.
 func TestTeeBeforeFilter(t *testing.T) {
 	text := numbered(500_000)
 	several(t, 4<<20, func(t *testing.T, e *engine.Engine, s *sdfs.EmbeddedStore) {

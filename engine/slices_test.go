@@ -65,7 +65,7 @@ func slicing(run engine.GraphRunner, logs []*logFile) engine.GraphRunner {
 			for i := range in.Files {
 				f, l := &in.Files[i], logs[i]
 				f.From, f.Size = l.from, l.to
-				if l.there%2 == 0 { // in the other cases, the reader must count the lines itself
+				if l.there%2 == 0 { // in the other half of the cases, the reader must count the lines itself
 					f.Lines = int64(strings.Count(l.text[:l.from], "\n"))
 				}
 			}
@@ -87,7 +87,7 @@ func follow(t *testing.T, s *sdfs.Store, cfg engine.Config, epochs int) {
 			more := r.IntN(2 * len(l.text) / epochs)
 			switch i {
 			case 0:
-				more = 20 // grow by enough for the header
+				more = 20 // grow by enough bytes to complete the header
 			case epochs - 1:
 				more = len(l.text)
 			}
@@ -129,7 +129,7 @@ func follow(t *testing.T, s *sdfs.Store, cfg engine.Config, epochs int) {
 }
 
 // A graph whose inputs are slices returns the rows that start in those slices, whether the graph
-// runs as a whole or in parts.
+// runs in one process or is split into parts.
 func TestSlices(t *testing.T) {
 	for name, run := range map[string]engine.GraphRunner{"whole": task.RunGraph, "parts": tasktest.InParts(3)} {
 		t.Run(name, func(t *testing.T) {

@@ -51,7 +51,7 @@ func hintOf(n ast.Node) ast.Expr {
 		if at > 0 && len(n.Args) > at {
 			return n.Args[at]
 		}
-	case *ast.KeyValueExpr: // an entry of sqlVerbs
+	case *ast.KeyValueExpr: // this is an entry of the sqlVerbs map
 		if lit, ok := n.Value.(*ast.CompositeLit); ok && lit.Type == nil && len(lit.Elts) == 2 {
 			return lit.Elts[1]
 		}

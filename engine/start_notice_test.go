@@ -58,7 +58,7 @@ func TestStartNotices(t *testing.T) {
 	}
 }
 
-// newJobs is an empty set of cluster jobs whose Create method returns err.
+// newJobs is a fake cluster without jobs. Its Create method returns the error in its err field.
 type newJobs struct {
 	engine.Jobs
 	err error

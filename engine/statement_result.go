@@ -26,7 +26,7 @@ type statementResult struct {
 	started  bool         // rows have been sent to the handler
 	timeZone string       // time zone for displaying TIMESTAMPs; "" means UTC
 
-	late  bool // delay creating the sink until the first rows, since a cluster file's columns may still change
+	late  bool // if set, the sink is created with the first rows, since a cluster file's columns may still change
 	holds bool // hold back the first rows in case an inferred type is wrong
 	held  []heldRows
 	since time.Time

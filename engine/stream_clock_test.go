@@ -33,7 +33,8 @@ func runTimedSteps(t *testing.T, query string, steps []timedStep) {
 	}
 }
 
-// A condition on now() applies to the earlier rows of an updating result too, wherever it appears.
+// A condition on now() also applies to the earlier rows of an updating result, regardless of where
+// the condition appears in the query.
 func TestConditionsOnNow(t *testing.T) {
 	const (
 		from   = "FROM './n.csv' FOLLOW "
@@ -75,7 +76,8 @@ func TestArrivalTimeOfKeyedRows(t *testing.T) {
 	}
 }
 
-// EMIT EVERY shows the open windows too, and changes its result only when an interval has ended.
+// EMIT EVERY also shows the open windows, and it changes the result only when an interval has
+// ended.
 func TestEmitEvery(t *testing.T) {
 	const from = "'./n.csv' FOLLOW EVENT TIME ts "
 	for _, query := range []string{
@@ -87,7 +89,7 @@ func TestEmitEvery(t *testing.T) {
 			{at: "10:00:05", rows: "2026-01-01 10:00:05\n"},
 			{at: "10:00:12", rows: "2026-01-01 10:00:12\n"},
 			{at: "10:01:03", rows: "2026-01-01 10:01:03\n"},
-			{at: "10:01:04", rows: "2026-01-01 10:00:59\n"}, // late
+			{at: "10:01:04", rows: "2026-01-01 10:00:59\n"}, // this row is late
 			{at: "10:01:11", rows: "2026-01-01 10:01:11\n"},
 		})
 		want := []string{"", "", "insert,0,2", "delete,0,2 insert,0,3", "", "insert,1,1", "delete,1,1 insert,1,2"}
@@ -97,7 +99,8 @@ func TestEmitEvery(t *testing.T) {
 	}
 }
 
-// runClockedEpochs runs one epoch for each step, and a last one. It returns the output of each.
+// runClockedEpochs runs one epoch for each step, followed by a final epoch. It returns the output
+// of each epoch.
 func runClockedEpochs(t *testing.T, query string, steps []timedStep) (outputs []string) {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -113,7 +116,7 @@ func runClockedEpochs(t *testing.T, query string, steps []timedStep) (outputs []
 	cfg.Now = func() time.Time { return timeOfDay(t, steps[min(int(epochs.Load()), len(steps)-1)].at) }
 	e := engine.New(cfg)
 	defer func() { check(t, e.Close()) }()
-	seen := 1 // the header
+	seen := 1 // the header line counts as already seen
 	check(t, e.RunJob(t.Context(), engine.Job{
 		Text: query + " INTO './out.csv'", Folder: "system/jobs/1/",
 		Settings: map[string]string{"checkpoint_interval": "0s"},
@@ -138,11 +141,12 @@ func TestWhenRowsBecomeFinal(t *testing.T) {
 	steps := []timedStep{
 		{at: "11:00:00", rows: "id,ts,k\n1,2026-01-01 10:00:00,a\n2,2026-01-01 10:00:08,a\n"},
 		{at: "11:00:00", rows: "3,2026-01-01 10:00:30,b\n"},
-		{at: "11:00:00", rows: "4,2026-01-01 10:00:01,a\n5,,a\n6,2026-01-01 10:00:27,b\n"}, // 4 is late
+		{at: "11:00:00", rows: "4,2026-01-01 10:00:01,a\n5,,a\n6,2026-01-01 10:00:27,b\n"}, // row 4 is late
 		{at: "11:00:00", rows: "7,2026-01-01 10:01:00,a\n"},
 	}
 	const let = "LET s = (FROM './n.csv' FOLLOW EVENT TIME ts WATERMARK 5s); FROM s "
-	for query, want := range map[string][]string{ // the watermarks are none, 3s, 25s, 25s, and the end
+	// the epochs have no watermark, then 3s, 25s and 25s, and finally the end of the input
+	for query, want := range map[string][]string{
 		"TRANSFORM id, lag(id) OVER (PARTITION BY k ORDER BY ts) AS p": {"", "1,", "2,1", "",
 			"6, 3,6 7,2"},
 		"AGGREGATE string_agg(id::STRING, '+') AS ids BY k, session(ts, 10s) TRANSFORM ids": {"", "", "1+2", "", "3+6 7"},
@@ -176,7 +180,7 @@ func TestLateForOneOperator(t *testing.T) {
 	}
 }
 
-// A subquery that is not bounded by time keeps the outer rows that have no time.
+// A subquery that is not bounded by time keeps the outer rows that have no event time.
 func TestSubqueryKeepsUntimedRows(t *testing.T) {
 	runTimedSteps(t, "LET s = (FROM './n.csv' FOLLOW EVENT TIME ts); SELECT v, "+
 		"(SELECT count(*) FROM s AS b WHERE b.ts < a.ts OR a.ts IS NULL) AS n FROM s AS a ORDER BY v", []timedStep{
@@ -184,8 +188,8 @@ func TestSubqueryKeepsUntimedRows(t *testing.T) {
 	})
 }
 
-// A source that has had no rows yet holds back the watermark until it is idle. IDLE … ADVANCE then
-// moves the watermark to the system clock.
+// A source that has had no rows yet holds back the watermark until the source becomes idle. IDLE …
+// ADVANCE then moves the watermark to the system clock.
 func TestIdleSources(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const orders = "ts,id\n2026-01-01 10:00:00,1\n2026-01-01 10:00:30,2\n"

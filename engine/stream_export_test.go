@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/engine/tails"
 )
 
-// WithCuts simulates growing FOLLOW sources. Each epoch sees a file at the next size returned by
-// the cuts callback, and the source ends after the last size.
+// WithCuts simulates growing FOLLOW sources. Each epoch sees a file at the next size that the given
+// callback returns, and the source ends after the last size.
 func WithCuts(cfg Config, cuts func(path string) []int64) Config {
 	cfg.tails = func(path string, o connect.Options, from tails.Positions) tails.Tail {
 		t := &cutTail{path: path, options: o, sizes: cuts(path)}

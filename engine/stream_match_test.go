@@ -34,8 +34,8 @@ func randomMatch(rng *rand.Rand) string {
 // appended output must equal the bounded result.
 func TestMatchOnStreams(t *testing.T) {
 	queries := []string{
-		// The time of a match has a watermark, so these windows close and their results can be
-		// appended.
+		// The timestamp column of a match has a watermark, so these windows close and their results
+		// can be appended.
 		"FROM a MATCH_RECOGNIZE (PARTITION BY k ORDER BY ts MEASURES match_rowtime() AS at PATTERN (p (q+ r)?) " +
 			"WITHIN 20s DEFINE r AS x = 0) AGGREGATE count(*) AS n BY tumble(at, 5s) EMIT ON CLOSE",
 		"FROM a MATCH_RECOGNIZE (PARTITION BY k ORDER BY ts MEASURES FIRST(ts) AS at PATTERN (p+) WITHIN 20s) " +
@@ -89,7 +89,8 @@ func TestMatchIsOutputWhenDecided(t *testing.T) {
 		// The second row is complete once the third has advanced the watermark, which takes
 		// effect in the next epoch.
 		"PATTERN (p{2})": 3,
-		// A greedy quantifier waits for a row that ends it, or for the watermark to pass WITHIN.
+		// A greedy quantifier waits for a row that ends the repetition, or for the watermark to
+		// pass the WITHIN limit.
 		"PATTERN (p{2,})":            6,
 		"PATTERN (p{2,}) WITHIN 10s": 4,
 		"PATTERN (p{2,}) WITHIN 11s": 5,

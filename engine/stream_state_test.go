@@ -208,8 +208,8 @@ func TestJobLosesHome(t *testing.T) {
 	s.has("out.csv", "n\n1\n")
 }
 
-// The append notice is emitted even if the target's first line is so long that the check for
-// existing rows cannot see past it.
+// The append notice is emitted even if the target's first line is longer than the part of the file
+// that is checked for existing rows.
 func TestLongFirstRow(t *testing.T) {
 	name := strings.Repeat("n", 70_000)
 	s, h := newStoredStream(t, name+"\n1\n"), &recorder{}

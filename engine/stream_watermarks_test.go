@@ -18,8 +18,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// finalQueries have results that become final as the watermark advances, and states that expire or
-// have one entry per key.
+// finalQueries lists queries whose results become final as the watermark advances. Their states
+// either expire or have one entry per key.
 var finalQueries = []string{
 	// interval joins
 	"FROM a JOIN b ON a.k = b.k AND b.ts BETWEEN a.ts AND a.ts + 20s TRANSFORM a.id, b.id AS other",
@@ -85,7 +85,7 @@ var finalQueries = []string{
 	"FROM a ASOF JOIN (FROM b DISTINCT ON (k, ts)) AS b ON a.k = b.k AND a.ts >= b.ts TRANSFORM a.id, b.id AS other",
 	"FROM a LEFT ASOF JOIN b ON a.k = b.k AND a.ts > b.ts WITHIN 20s TRANSFORM a.id, b.ts",
 
-	// the best groups of each window
+	// top-k groups within each window
 	"FROM a AGGREGATE count(*) AS n BY k, hop(ts, 20s, 5s) " +
 		"EXTEND max(n) OVER (PARTITION BY window_start) AS m FILTER n = m",
 	"FROM a AGGREGATE sum(x) AS t BY k, tumble(ts, 20s) " +
@@ -93,7 +93,7 @@ var finalQueries = []string{
 	"FROM a AGGREGATE count(*) AS n BY k, tumble(ts, 20s) " +
 		"EXTEND row_number() OVER (PARTITION BY window_end ORDER BY n, k) AS r FILTER r = 1",
 
-	// sessions
+	// session windows
 	"FROM a AGGREGATE min(ts) AS first, max(s) AS m, avg(x + 1) FILTER (WHERE id > 9) AS t BY k % 2, session(ts, 2s)",
 	"FROM a AGGREGATE count(*) AS n, sum(x) AS t BY k, session(ts, 10s) FILTER window_end - window_start > 10s",
 	"SELECT window_start, window_end, list(id) AS ids, first(s) AS f, median(x) AS m, count(DISTINCT x) AS d " +
@@ -101,7 +101,7 @@ var finalQueries = []string{
 	"FROM a AGGREGATE count(*) AS n BY k, session(ts, 8s) AGGREGATE max(n) AS m BY tumble(window_end, 1m)",
 }
 
-// growingFinalQueries have append-only results, but must keep some rows forever.
+// growingFinalQueries lists queries that have append-only results but must keep some rows forever.
 var growingFinalQueries = []string{
 	"SELECT id FROM a WHERE EXISTS (SELECT 1 FROM b WHERE b.k = a.k AND b.ts BETWEEN a.ts - 9s AND a.ts + 9s)",
 	"FROM a LEFT JOIN b ON a.k = b.k AND a.x = b.x AND b.ts <= a.ts TRANSFORM a.id, b.id AS other",
@@ -143,7 +143,7 @@ func evenCuts(rng *rand.Rand, sizes map[string]int64, n int64) func(string) []in
 	return func(path string) []int64 { return cuts[path] }
 }
 
-// TestWatermarks runs each query as a job that crashes at random and resumes with another
+// TestWatermarks runs each query as a job that crashes at random and resumes with a different
 // parallelism. Its appended output must equal the bounded result.
 func TestWatermarks(t *testing.T) {
 	for i, query := range slices.Concat(finalQueries, growingFinalQueries) {
@@ -170,8 +170,8 @@ func TestWatermarks(t *testing.T) {
 	}
 }
 
-// Rows that are exactly one gap apart share a session. Rows on both sides of the Unix epoch that
-// are further apart do not.
+// Rows that are exactly one gap apart share a session. Rows that are further apart do not, even if
+// they are on opposite sides of the Unix epoch.
 func TestSessionBoundaries(t *testing.T) {
 	t.Chdir(t.TempDir())
 	rows := "ts\n1969-12-31 23:59:44\n1969-12-31 23:59:54\n1970-01-01 00:00:06\n1970-01-01 00:00:09\n" +
@@ -218,7 +218,7 @@ func runCrashingJob(
 	}
 }
 
-// EXPLAIN must not show a state that grows for a query whose state is bounded.
+// If a query's state is bounded, EXPLAIN must not describe any of its states as growing.
 func TestWatermarksBoundState(t *testing.T) {
 	t.Chdir(t.TempDir())
 	writeTimedRows(t, rand.New(rand.NewPCG(1, 1)), 10)

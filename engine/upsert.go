@@ -28,7 +28,7 @@ func upsertScanOptions(plan *logical.Sink) (options *connect.Options) {
 }
 
 // withStyleOfTarget makes an upsert use the target's CSV dialect, and warns about formatting that
-// the rewrite does not preserve. It relies on planning having just read the target with the
+// the rewrite does not preserve. It assumes that planning has just read the target with the
 // corresponding read options.
 func (cat *catalog) withStyleOfTarget(path string, o connect.Options) connect.Options {
 	read := connect.Options{Format: o.Format, Header: o.Header, Delimiter: o.Delimiter, Quote: o.Quote, Null: o.Null}

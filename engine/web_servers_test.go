@@ -33,7 +33,7 @@ func TestResponseLabels(t *testing.T) {
 	_, err = io.WriteString(member, "id\n1\n")
 	check(t, errors.Join(err, z.Close()))
 	const csv, html, json = "Content-Type: text/csv", "Content-Type: text/html", "Content-Type: application/json"
-	// If the want field has no newline, it is a substring of an expected message.
+	// If the field named want contains no newline, it is a substring of an expected message.
 	for _, c := range []struct{ path, header, body, want string }{
 		{"export", csv, "Name,Price ($)\r\nanna,2\r\n", "Name,Price ($)\nanna,2\n"},
 		{"export", csv, "\xEF\xBB\xBFid\n1\n", "id\n1\n"},

@@ -19,7 +19,7 @@ import (
 type wrongGuesses struct {
 	files map[string]bool // paths as written in the query or matched by its globs
 	now   map[string]bool // files whose inferred types the current statement found to be wrong
-	odd   bool            // some files change their text layout after the sample
+	odd   bool            // set if the text layout of some files changes after the sample
 	all   bool
 
 	planning bool // an inferred type proved wrong during planning, so the plan is invalid
@@ -107,8 +107,8 @@ func (cat *catalog) takeReplanRequest() bool {
 	return again
 }
 
-// invalidateGuesses makes planning read all rows if the cluster rejected the plan even though no
-// file has changed since the given versions were recorded.
+// invalidateGuesses is called when the cluster has rejected a plan. If no file has changed since
+// the given versions were recorded, it makes planning infer the types from all rows.
 func (cat *catalog) invalidateGuesses(err error, before *places.Versions) bool {
 	if !errors.Is(err, dag.ErrChanged) || cat.opener.Seen == nil || before == nil || len(before.Unvalidated()) > 0 ||
 		cat.wrongGuesses.all || !before.Equal(cat.opener.Seen) {

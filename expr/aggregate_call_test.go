@@ -33,7 +33,7 @@ func tryAgg(t testing.TB, src string, cols ...types.Field) (c *AggCall, err erro
 		case nil:
 		case runtime.Error:
 			panic(r)
-		case error: // the must function panics with an error value if the expression is invalid
+		case error: // must() panics with an error value if the expression is invalid
 			err = r
 		}
 	}()

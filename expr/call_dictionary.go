@@ -14,8 +14,8 @@ import (
 // row group share their dictionary.
 type dictionaryResults struct {
 	dict    arrow.Array
-	results arrow.Array // nil until they are computed
-	mask    []bool      // the results that are true; nil until a filter needs them
+	results arrow.Array // nil until the results are computed
+	mask    []bool      // whether each result is true; nil until a filter needs it
 	rows    int         // number of rows that have used the dictionary without cached results
 	skip    bool        // the function failed for a value, or its results are too large to cache
 }
@@ -23,8 +23,8 @@ type dictionaryResults struct {
 const (
 	// maxCachedResultBytes bounds the size of cached results, which are not accounted for.
 	maxCachedResultBytes = 1 << 20
-	// maxDictionaryBytes is the size up to which a dictionary with more values than a batch has
-	// rows is evaluated as a whole.
+	// maxDictionaryBytes is the size limit for evaluating a whole dictionary that has more values
+	// than a batch has rows.
 	maxDictionaryBytes = 2 << 20
 )
 
@@ -55,7 +55,8 @@ func (c *callNode) resultsOfValues(f *frame, d *array.Dictionary, args []vector)
 		last.results.Retain()
 		return last.results, nil
 	}
-	// Waiting for as many rows as there are values at most doubles the work.
+	// Evaluate row by row until the rows seen reach the number of dictionary values. This at most
+	// doubles the work.
 	last.rows += f.n
 	reusable := !last.skip && last.rows >= dict.Len() && c.isSafeForAnyValue(c.dict) &&
 		vec.Bytes(dict) <= maxDictionaryBytes
@@ -65,7 +66,7 @@ func (c *callNode) resultsOfValues(f *frame, d *array.Dictionary, args []vector)
 	with := append([]vector(nil), args...)
 	with[c.dict] = vector{Arr: dict}
 	results, err := c.runKernel(f, with, dict.Len())
-	if _, inRow := errors.AsType[*RowError](err); inRow && c.o.CanFail { // perhaps no row has that value
+	if _, inRow := errors.AsType[*RowError](err); inRow && c.o.CanFail { // the failing value might not occur in any row
 		last.skip = true
 		return nil, nil
 	}
@@ -79,9 +80,9 @@ func (c *callNode) resultsOfValues(f *frame, d *array.Dictionary, args []vector)
 	return results, nil
 }
 
-// isSafeForAnyValue reports whether the call needs little memory for any value of the given
-// argument, so that it may run on dictionary values that no row has. Later arguments can be
-// patterns, which are expensive to compile.
+// isSafeForAnyValue reports whether the call uses little memory regardless of the given argument's
+// value. If so, it is safe to evaluate the call on dictionary values that no row uses. Arguments
+// after the first can be patterns, which are expensive to compile.
 func (c *callNode) isSafeForAnyValue(argument int) bool {
 	if c.t.Kind == types.Bool || c.t.IsInt() {
 		return argument == 0 || !c.o.CanFail
@@ -128,7 +129,7 @@ func (c *callNode) filter(f *frame, dst []int32) ([]int32, error) {
 			dst, out := grow(dst, f.n)
 			return dst[:len(dst)+pickCodes(d, c.last.maskOf(results), out)], nil
 		}
-		// The rows are evaluated below, which counts them again.
+		// Undo the count, because evaluating the rows below counts them again.
 		c.last.rows -= f.n
 	}
 	v, err := c.apply(f, args)
@@ -139,7 +140,7 @@ func (c *callNode) filter(f *frame, dst []int32) ([]int32, error) {
 	return appendTrueRows(dst, v, f.n), nil
 }
 
-// maskOf reports for each result of a condition whether it is true.
+// maskOf converts the results of a condition to a mask that is set where the result is true.
 func (r *dictionaryResults) maskOf(results arrow.Array) []bool {
 	if r.mask == nil {
 		r.mask = make([]bool, results.Len())
@@ -151,8 +152,8 @@ func (r *dictionaryResults) maskOf(results arrow.Array) []bool {
 	return r.mask
 }
 
-// pickCodes writes the positions of the rows whose codes are set in the mask to out, and returns
-// their number.
+// pickCodes finds the rows whose dictionary codes are set in the mask. It writes their positions to
+// the out slice and returns how many it wrote.
 func pickCodes(d *array.Dictionary, mask []bool, out []int32) (found int) {
 	codes, valid := vec.Codes(d), vec.ValidityOf(d)
 	if valid.None() {

@@ -18,9 +18,9 @@ type callNode struct {
 	t        types.Type
 	zone     string
 	volatile bool
-	// listShared is set for a call in a lambda body whose first argument is the same for all
-	// elements of a list, provided that the kernel can read that argument without copying it for
-	// each element.
+	// listShared applies to a call in a lambda body. It is set if the first argument is the same
+	// for all elements of a list and the kernel can read that argument without copying it for each
+	// element.
 	listShared bool
 	// dict is the index of the call's only non-constant argument, if that argument is a string and
 	// the function can be evaluated once per dictionary value. Otherwise it is -1.
@@ -65,7 +65,7 @@ func releaseVectors(list []vector) {
 	}
 }
 
-// apply computes the function of its evaluated arguments.
+// apply applies the function to its evaluated arguments.
 func (c *callNode) apply(f *frame, args []vector) (vector, error) {
 	konst := !c.volatile
 	for _, a := range args {

@@ -65,8 +65,8 @@ func (c *caseNode) close() {
 	}
 }
 
-// chooseInt evaluates a CASE whose only branch and ELSE are integer constants. ok is false for any
-// other CASE.
+// chooseInt is a fast path for a CASE with one branch, where both THEN and ELSE are integer
+// constants. ok is false for any other CASE.
 func (c *caseNode) chooseInt(f *frame) (_ vector, ok bool, err error) {
 	if len(c.thens) != 1 || f.n == 0 {
 		return vector{}, false, nil
@@ -164,7 +164,7 @@ func filterRows(n node, f *frame, pos []int32) ([]int32, error) {
 // withoutPositions returns the set difference of two sorted position slices. The second slice must
 // be a subset of the first.
 func withoutPositions(all, some []int32) []int32 {
-	out := make([]int32, len(all)-len(some)+1) // the loop writes one position ahead
+	out := make([]int32, len(all)-len(some)+1) // one extra element, because the loop writes one position ahead
 	kept, skipped := 0, 0
 	for skipped < len(some) { // this form compiles without unpredictable branches
 		p, same := all[kept+skipped], 0

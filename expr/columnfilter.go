@@ -229,15 +229,15 @@ func pickInts[T int8 | int16 | int32 | int64](vals []T, sel []int32, lo, hi int6
 	return j
 }
 
-// pickIntsInBulk selects, from a prefix of the values, those between lo and lo+width, modulo 2^64.
-// It returns the length of the prefix and the number of positions that it has written.
+// pickIntsInBulk processes a prefix of the values and selects those between lo and lo+width, modulo
+// 2^64. It returns the length of the prefix and the number of positions written.
 func pickIntsInBulk[T int8 | int16 | int32 | int64](vals []T, lo, width uint64, out []int32) (done, found int) {
 	var marks [vec.MaxBatchRows / 32]uint32
 	if from, span, ok := narrowRange[T](lo, width); ok {
 		done = simd.MarkInRange(marks[:], vals[:len(vals)&^63], from, span)
 	}
 	if done == 0 {
-		// A condition on a sorted column usually holds for a whole batch or not at all.
+		// A condition on a sorted column usually holds for either all rows of a batch or none.
 		if done = leadingInRange(vals, lo, width); done > 0 || width == math.MaxUint64 {
 			vec.SetRowIndexes(out[:done])
 			return done, done
@@ -257,8 +257,8 @@ func pickIntsInBulk[T int8 | int16 | int32 | int64](vals []T, lo, width uint64, 
 	return done, found
 }
 
-// narrowRange converts the range from lo to lo+width, modulo 2^64, to a range modulo the size of T
-// that has the same values of T. The ok result is false if neither end is a value of T.
+// narrowRange converts the range [lo, lo+width], modulo 2^64, to an equivalent range over the
+// narrower type T. The ok result is false if neither end of the range fits in T.
 func narrowRange[T int8 | int16 | int32 | int64](lo, width uint64) (from, span T, ok bool) {
 	first, last := int64(lo), int64(lo+width)
 	least := T(1) << (8*unsafe.Sizeof(from) - 1)
@@ -273,8 +273,8 @@ func narrowRange[T int8 | int16 | int32 | int64](lo, width uint64) (from, span T
 	return from, to - from, hasFirst || hasLast
 }
 
-// leadingInRange returns a number of leading values that are all between lo and lo+width, modulo
-// 2^64. It may stop a few values early.
+// leadingInRange counts the leading values that are between lo and lo+width, modulo 2^64. It may
+// undercount by a few values.
 func leadingInRange[T int8 | int16 | int32 | int64](vals []T, lo, width uint64) int {
 	rest := vals
 	for len(rest) >= 4 && uint64(rest[0])-lo <= width && uint64(rest[1])-lo <= width &&

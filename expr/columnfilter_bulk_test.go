@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestPickInts compares the range test with plain comparisons, for ranges whose ends are inside and
-// outside the values of a narrow type.
+// TestPickInts compares the range test with plain comparisons, using range bounds that do and do
+// not fit in a narrow integer type.
 func TestPickInts(t *testing.T) {
 	t.Run("int8", testPickInts[int8])
 	t.Run("int16", testPickInts[int16])

@@ -18,7 +18,7 @@ func (ev *Evaluator) compile(e Expr) (node, error) {
 		return ev.compileNode(e)
 	}
 	around := ev.onceAt
-	ev.onceAt = len(ev.lambdas) // do not wrap the subexpressions of e again, because e itself runs once per list
+	ev.onceAt = len(ev.lambdas) // e itself runs once per list, so its subexpressions need no wrapping
 	n, err := ev.compileNode(e)
 	ev.onceAt = around
 	if err != nil {
@@ -178,10 +178,11 @@ func (c *columnNode) close() {}
 
 type constNode struct {
 	arr      arrow.Array
-	repeated arrow.Array // the result of the last call to column, or nil
+	repeated arrow.Array // cached result of the column method, or nil
 }
 
-// column returns the constant once for each row. Batches of the same size share the column.
+// column returns a column that repeats the constant for each row. Batches of the same size share
+// the column.
 func (c *constNode) column(f *frame) (arrow.Array, error) {
 	if c.repeated == nil || c.repeated.Len() != f.n {
 		c.dropColumn()

@@ -26,8 +26,8 @@ func checkConstants(t *testing.T, tests []struct{ src, want string }) {
 	}
 }
 
-// checkResult evaluates src and returns the expression if its value is want. If want starts with
-// ERROR, the rest of it is the expected error message.
+// checkResult evaluates src and returns the expression if its value matches the expected string. If
+// that string starts with ERROR, the rest of it is the expected error message.
 func checkResult(t *testing.T, src, want string) Expr {
 	t.Helper()
 	e, err := tryParse(src)

@@ -79,7 +79,7 @@ func TestFailedOperands(t *testing.T) {
 	}
 }
 
-// refusing is a memory budget that rejects exactly one request.
+// refusing is a fake memory budget that rejects exactly one request.
 type refusing struct{ left int }
 
 func (r *refusing) Hold(_ string, more, _ int64) error {

@@ -25,7 +25,8 @@ func int64Input(mem memory.Allocator, typ types.Type, values []int64, withNull b
 	return Input{Cols: []arrow.Array{b.Finish()}, Rows: n}
 }
 
-// intRuns returns columns that are constant, sorted and random, and that end in extreme values.
+// intRuns returns constant, sorted and random columns, as well as columns that end in extreme
+// values.
 func intRuns() [][]int64 {
 	random := rand.New(rand.NewPCG(1, 2))
 	extremes := []int64{math.MinInt64, math.MaxInt64, math.MinInt64 + 1, -1, 0, 1, 5}
@@ -143,8 +144,9 @@ func TestIntegerAggregatesOfOneGroupAndMany(t *testing.T) {
 	}
 }
 
-// One evaluator reads small batches of two large dictionaries, so it first evaluates rows and later
-// uses cached results. One value, which no row has, is an invalid pattern.
+// A single evaluator reads small batches from two large dictionaries, so it starts by evaluating
+// rows and later switches to cached results. One dictionary value is an invalid pattern, but no row
+// uses it.
 func TestFunctionsOfLargeDictionaries(t *testing.T) {
 	mem, random := checked(t), rand.New(rand.NewPCG(5, 6))
 	var dicts []arrow.Array
@@ -182,7 +184,8 @@ func TestFunctionsOfLargeDictionaries(t *testing.T) {
 	}
 }
 
-// checkCodedBatch compares the results of ev for a dictionary column with those for plain views.
+// checkCodedBatch checks that ev returns the same results for a dictionary column as for a plain
+// string column.
 func checkCodedBatch(t *testing.T, mem memory.Allocator, e Expr, ev *Evaluator, coded *array.Dictionary) {
 	t.Helper()
 	views, err := vec.Views(mem, coded)

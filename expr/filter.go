@@ -45,8 +45,8 @@ func appendTrueRows(dst []int32, v vector, n int) []int32 {
 	return dropNulls(dst, out[:pickTrue(values, out)], valid, nil)
 }
 
-// pickTrue writes the positions of the true values among the first len(out) rows to out, and
-// returns their number.
+// pickTrue finds the true values among the first len(out) rows. It writes their positions to the
+// out slice and returns how many it wrote.
 func pickTrue(values vec.Bools, out []int32) (found int) {
 	from := 0
 	if bitmap, ok := values.Bits(); ok {
@@ -84,8 +84,8 @@ func grow(dst []int32, n int) (old, room []int32) {
 	return dst, dst[len(dst) : len(dst)+n]
 }
 
-// dropNulls appends the positions in the found slice to dst, skipping those whose rows are NULL.
-// The found slice must be the spare capacity of dst, as returned by the grow function.
+// dropNulls appends the given positions to dst, skipping those whose rows are NULL. The positions
+// must be stored in the spare capacity of dst, as returned by grow().
 func dropNulls(dst, found []int32, valid vec.Validity, sel []int32) []int32 {
 	if valid.None() {
 		return dst[:len(dst)+len(found)]

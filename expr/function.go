@@ -14,8 +14,8 @@ import (
 // reference.
 type Function = functions.Function
 
-// table and aggEntries return the scalar and the aggregate functions, respectively, keyed by
-// lowercase name and alias. Each map is built on first use.
+// The table and aggEntries functions return the scalar and aggregate function tables, respectively,
+// keyed by lowercase name and alias. Each map is built on first use.
 var (
 	table      func() map[string]*functions.Entry
 	aggEntries = sync.OnceValue(functions.Aggregates)

@@ -42,7 +42,7 @@ type printer struct{ b strings.Builder }
 
 func (p *printer) write(s string) { p.b.WriteString(s) }
 
-// expr writes e, in parentheses if its precedence is lower than min.
+// expr writes e, in parentheses if its precedence is lower than the given minimum.
 func (p *printer) expr(e Expr, min int) {
 	b := precedence(e)
 	if b < min {

@@ -15,7 +15,7 @@ import (
 
 var errRefused = errors.New("there is no more memory")
 
-// nothing is a memory budget that rejects every request.
+// nothing is a fake memory budget that rejects every request.
 type nothing struct{}
 
 func (nothing) Hold(_ string, more, _ int64) error {

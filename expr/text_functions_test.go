@@ -64,9 +64,9 @@ var textReferences = map[string]func(a, b string, n int) any{
 	},
 }
 
-// translated is a reference implementation of translate. It replaces each character found in the
-// from string with the corresponding character of the to string, or deletes the character if there
-// is no corresponding one.
+// translated is a reference implementation of the SQL function translate. It replaces each
+// character of the "from" string with the corresponding character of the "to" string, or deletes
+// the character if there is no corresponding one.
 func translated(a string, from, to []rune) string {
 	return strings.Map(func(r rune) rune {
 		switch i := slices.Index(from, r); {
@@ -134,7 +134,7 @@ func TestTextFunctions(t *testing.T) {
 			a = string(rune(i)) + a
 		}
 		if i%3 == 0 && a != "" {
-			b = string([]rune(a)[r.IntN(utf8.RuneCountInString(a)):]) // make b a substring of a
+			b = string([]rune(a)[r.IntN(utf8.RuneCountInString(a)):]) // make the second string a substring of the first
 		}
 		a = strings.ReplaceAll(a, "%", "$")
 		as, bs, ns, numbers = append(as, a), append(bs, b), append(ns, fmt.Sprint(n)), append(numbers, n)

@@ -46,7 +46,7 @@ func readObject(v any) (wireObject, error) {
 	return m, nil
 }
 
-// only verifies that every field of o is among the given names.
+// only verifies that o has no fields other than the named ones.
 func (o wireObject) only(names ...string) error {
 	for k := range o {
 		known := false

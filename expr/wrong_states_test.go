@@ -70,7 +70,7 @@ func TestWrongStates(t *testing.T) {
 			ofAnotherType := func(what string, call func([]uint32, []arrow.Array) error, cols []arrow.Array) {
 				for i, col := range cols {
 					for _, other := range others {
-						// The BYTES column acts as a corrupt sketch.
+						// The BYTES column serves as a corrupt serialized sketch.
 						if id := col.DataType().ID(); other.DataType().ID() != id || id == arrow.BINARY_VIEW {
 							wrong := slices.Clone(cols)
 							wrong[i] = other

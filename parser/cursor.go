@@ -17,7 +17,7 @@ import (
 // types. It shares its token stream with participle.
 type cursor struct {
 	lex   *lexer.PeekingLexer
-	ctx   context.Context // nil in cursors created by participle rules
+	ctx   context.Context // nil if the cursor was created by a participle rule
 	end   lexer.Position  // position just after the last consumed token
 	depth int             // recursion depth of expressions and pipelines
 	types int             // recursion depth of types

@@ -23,7 +23,7 @@ type Diagnostic struct {
 	// NeedsQuotes is set if single quotes are missing. A shell may have removed them.
 	NeedsQuotes bool
 
-	expected expectation // what the parser expected; selects hints that depend on the preceding tokens
+	expected expectation // what the parser expected; used to choose a hint from the preceding tokens
 }
 
 // An expectation classifies what the parser expected at a syntax error.

@@ -55,8 +55,8 @@ func startsExpr(t lexer.Token) bool {
 	return false
 }
 
-// operand parses a required expression. The where argument describes its context for the error
-// message.
+// operand parses a required expression. The "where" argument describes the expression's context for
+// the error message.
 func (c *cursor) operand(min int, where string) ast.Expr {
 	if !startsExpr(*c.peek()) && !c.callsFilter() {
 		c.failExpecting(expectedExpr, "expected an expression %s, found %s", where, describe(*c.peek()))

@@ -59,9 +59,9 @@ func (c *cursor) asSubquery(start lexer.Position, s *ast.Source, verbs ...ast.Ve
 	return &ast.Source{Span: c.span(start), Sub: &ast.Pipeline{Span: c.span(start), From: s, Verbs: verbs}}
 }
 
-// pivot parses PIVOT (…) or UNPIVOT (…) inside a FROM clause, or returns nil. If the select list
-// names a column that the operation would remove, the operation can only be meant as a verb that
-// applies after the SELECT. In that case, pivot leaves it unparsed.
+// pivot parses PIVOT (…) or UNPIVOT (…) inside a FROM clause, or returns nil. It leaves the
+// operation unparsed if the select list names a column that the operation would remove, because it
+// must then be a verb that applies after the SELECT.
 func (c *cursor) pivot() ast.Verb {
 	word := strings.ToUpper(c.peek().Value)
 	if !c.isWord("PIVOT") && !c.isWord("UNPIVOT") || c.peek2().Value != "(" {
@@ -111,8 +111,8 @@ func (c *cursor) joins() (list []ast.Verb) {
 	}
 }
 
-// dependsOnLeftSide reports whether v is a join whose result would change if its left side also
-// included the tables before a comma. This matters because a comma has lower precedence than JOIN.
+// dependsOnLeftSide reports whether v is a join whose result depends on whether its left side
+// includes the tables before a comma. This matters because a comma has lower precedence than JOIN.
 func dependsOnLeftSide(v ast.Verb) bool {
 	j, ok := v.(*ast.Join)
 	return ok && (j.Natural || len(j.Using) > 0 || j.Kind == "RIGHT" || j.Kind == "FULL")

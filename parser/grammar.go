@@ -163,8 +163,8 @@ var softVerbs = map[string]verbParser{
 	"ASOF": joinRule, "EVENT": eventRule, "HAVING": filterRule, "QUALIFY": filterRule,
 }
 
-// verbAt returns the keyword and rule of the verb that starts at t. The ahead argument is the token
-// after t. The rule is nil if t does not start a verb.
+// verbAt returns the keyword and rule of the verb that starts at t. The "ahead" argument is the
+// token after t. The rule is nil if t does not start a verb.
 func verbAt(t, ahead lexer.Token) (string, verbParser) {
 	if word := lex.WordOf(t); word == "EMIT" && ahead.Type == lex.Ident && strings.EqualFold(ahead.Value, "CHANGES") {
 		return word, changesRule

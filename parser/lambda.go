@@ -30,8 +30,8 @@ func (c *cursor) arguments(function string) []ast.Expr {
 }
 
 // lambda parses a lambda written as "x -> e", "(x, i) -> e" or DuckDB's "lambda x, i: e". It
-// returns nil if no lambda follows. Unless the wanted argument is true, it does not consume x ->
-// 'a' or x -> 1, which are then parsed as JSON extraction.
+// returns nil if no lambda follows. The forms x -> 'a' and x -> 1 count as lambdas only if the
+// caller expects a lambda. Otherwise they are left to be parsed as JSON extraction.
 func (c *cursor) lambda(wanted bool) ast.Expr {
 	at, before := c.lex.MakeCheckpoint(), c.end
 	start := c.peek().Pos

@@ -11,7 +11,7 @@ import (
 
 // findLostQuote looks for an error at a word that directly follows the closing quote of a string,
 // as in 'O'Brien'. The quote was meant to be part of the string, so all later errors are spurious
-// and are replaced by a single error about the quote. The result named from is the offset of the
+// and are replaced by a single error about the quote. The "from" result is the offset of the
 // string, or -1 if there is no such word.
 func findLostQuote(diags []*Diagnostic, toks []lexer.Token) (list []*Diagnostic, from int) {
 	if len(diags) == 0 {

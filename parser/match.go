@@ -23,8 +23,8 @@ func (c *cursor) atMatch() bool { return c.isWord("MATCH_RECOGNIZE") && c.peek2(
 
 // match parses MATCH_RECOGNIZE (…).
 func (c *cursor) match() *ast.Match {
-	// Error recovery must start outside the parentheses. Otherwise it would take ORDER BY for a
-	// verb and the | of a pattern for a pipe.
+	// Error recovery must start outside the parentheses. Otherwise it would mistake ORDER BY for a
+	// verb, and a pattern's | for a pipe.
 	at, outer, complete := c.lex.MakeCheckpoint(), c.inMatch, false
 	defer func() {
 		if c.inMatch = outer; !complete {
@@ -157,7 +157,7 @@ func (c *cursor) pattern() *ast.Pattern {
 	var alternatives []*ast.Pattern
 	for more := true; more; more = c.acceptOp("|") {
 		sequence := []*ast.Pattern{c.quantifiedPattern()}
-		// A reserved word is passed on too, so that the error explains how to quote it.
+		// Accept reserved words here too, so that the resulting error explains how to quote them.
 		for isName(*c.peek()) || lex.WordOf(*c.peek()) != "" || c.isOp("(") || c.isOp("^") || c.isOp("$") ||
 			c.startsExclusion() {
 			sequence = append(sequence, c.quantifiedPattern())

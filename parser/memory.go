@@ -75,7 +75,7 @@ func MemoryEstimate(src string) int64 {
 		case c == ',':
 			node = 0
 		case c == '@', c >= 0x80:
-			n = 0 // the lexer's error recovery may skip quotes here
+			n = 0 // the lexer's error recovery may skip over quotes here
 		}
 		if n == 0 { // remaining token boundaries are unknown; assume the worst
 			return total + int64(len(rest))*(perToken+nameBytes+errorBytes)

@@ -15,7 +15,7 @@ import (
 // needed.
 const (
 	unpackedRows  = 16      // leading rows left unpacked, so that short lists are never packed
-	packTokens    = 256     // a run ends after the row that brings it to this many tokens
+	packTokens    = 256     // a run ends with the first row that reaches this token count
 	maxPackTokens = 1 << 14 // a run with more tokens than this is not packed
 )
 
@@ -23,7 +23,7 @@ const (
 type rowPacker struct {
 	emitted  int
 	queue    []lexer.Token // scanned, but not yet emitted
-	buffer   []lexer.Token // backing array of queue
+	buffer   []lexer.Token // backing array of the queue field
 	previous lexer.Token   // the last emitted token other than a comment
 	lexer    rowLexer
 	inList   bool
@@ -128,7 +128,7 @@ func isPackable(t lexer.Token) bool {
 type rowLexer struct {
 	lex   *lexer.PeekingLexer
 	start lexer.Checkpoint
-	toks  []lexer.Token // token slice owned by the lex field
+	toks  []lexer.Token // token slice owned by the reused lexer
 }
 
 // load returns a cursor over toks, which contain no comments. It invalidates the previous cursor.

@@ -123,7 +123,7 @@ func (p *statementParser) isSQL(pipe *ast.Pipeline) bool {
 }
 
 // lastEnd returns the end position that participle recorded for the pipeline's last verb or its
-// source. If the pipeline is empty, it returns the position passed as the end argument.
+// source. If the pipeline is empty, it returns the given fallback position.
 func lastEnd(pipe *ast.Pipeline, end lexer.Position) lexer.Position {
 	if n := len(pipe.Verbs); n > 0 {
 		_, end = pipe.Verbs[n-1].Extent()

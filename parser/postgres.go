@@ -122,7 +122,8 @@ func unescape(text string) string {
 }
 
 // isLongTypeOfText reports whether the next tokens are a literal with a multiword type, such as
-// TIMESTAMP WITH TIME ZONE '…' or DOUBLE PRECISION '…'. The ahead argument is the second word.
+// TIMESTAMP WITH TIME ZONE '…' or DOUBLE PRECISION '…'. The "ahead" argument is the second word of
+// the type.
 func (c *cursor) isLongTypeOfText(ahead lexer.Token) bool {
 	words := map[string]int{"WITH": 4, "WITHOUT": 4, "PRECISION": 2}[strings.ToUpper(ahead.Value)]
 	if words == 0 {

@@ -6,8 +6,9 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// unreadRejects undoes the parsing of REJECTS INTO after a source that is not a path, where
-// "rejects" is an alias and INTO ends the query. The start argument is the position of the source.
+// unreadRejects undoes the parsing of REJECTS INTO if the source is not a path. After such a
+// source, "rejects" is an alias and INTO ends the query. The start argument is the position of the
+// source.
 func unreadRejects(c *cursor, s *ast.Source, start lexer.Checkpoint) {
 	if s.Rejects == nil || s.Path != nil || s.Stdin != nil {
 		return

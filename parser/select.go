@@ -29,8 +29,7 @@ func (c *cursor) startsBareQuery() bool {
 }
 
 // startsNestedQuery reports whether the next tokens are a parenthesized query that is part of a
-// larger query. If its boolean argument is true, a parenthesized query with nothing after it also
-// counts.
+// larger query. The caller can choose to also accept a parenthesized query with nothing after it.
 func (c *cursor) startsNestedQuery(alone bool) bool {
 	if !c.isOp("(") {
 		return false
@@ -90,7 +89,8 @@ func (c *cursor) isSQLSelect() bool {
 			return false
 		case isSetOp(t):
 		case word == "UNNEST" && c.peek().Value == "(":
-			// UNNEST must be the function here, because FROM cannot follow the UNNEST verb.
+			// Here UNNEST must be the function rather than the verb, because FROM cannot follow the
+			// UNNEST verb.
 		case verbs[word] != nil && word != "LEFT" && word != "RIGHT" && word != "AS" && word != "DISTINCT" &&
 			word != "FILTER":
 			return false

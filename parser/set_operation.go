@@ -8,8 +8,8 @@ import (
 )
 
 // setOperation parses UNION, INTERSECT or EXCEPT and its operands, which are parenthesized
-// pipelines or a bare SQL query. If the sql argument is true, INTERSECT has higher precedence than
-// the other two.
+// pipelines or a bare SQL query. In SQL mode, INTERSECT has higher precedence than UNION and
+// EXCEPT.
 func (c *cursor) setOperation(sql bool) *ast.SetOp {
 	v := &ast.SetOp{Op: strings.ToUpper(c.peek().Value)}
 	start := c.next().Pos

@@ -191,7 +191,7 @@ func sqlArgument(t lexer.Token, function string) *Diagnostic {
 }
 
 // mayBeName reports whether two adjacent words may have been meant as a single name that contains a
-// space. The hint argument is the error's current hint, which identifies the verb.
+// space. The error's current hint is passed in to identify the verb.
 func mayBeName(hint string, words ...lexer.Token) bool {
 	for _, t := range words {
 		switch strings.ToUpper(t.Value) {

@@ -25,7 +25,7 @@ type statementReader struct {
 	lastLine     int           // line on which the previous token ends
 	pending      int64         // bytes not yet passed to Reserve; negative if memory was reserved in advance
 	reservations int
-	isTrial      bool // set during the prepay method's dry run, which only counts bytes
+	isTrial      bool // set during the dry run in prepay(), which only counts bytes
 	packer       rowPacker
 }
 
@@ -66,8 +66,8 @@ func (r *statementReader) scan() lexer.Token {
 const (
 	reserveStep = 64 << 10 // bytes to accumulate before calling Reserve
 	// A script of at least minPrepaidText bytes reserves all its memory up front. Otherwise,
-	// several large scripts could each allocate part of the available memory and then all fail,
-	// leaving only garbage.
+	// several large scripts could each take part of the available memory, and all of them would
+	// fail.
 	minPrepaidText = 128 << 10
 )
 

@@ -116,7 +116,7 @@ func TestNexmarkOnCluster(t *testing.T) {
 	})
 }
 
-// TestNexmarkFollowed runs each query as a job that is drained, and compares its final result with
+// TestNexmarkFollowed runs each query as a job, drains the job, and compares its final result with
 // the recorded one.
 func TestNexmarkFollowed(t *testing.T) {
 	queries, texts := nexmark(t)

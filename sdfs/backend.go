@@ -61,8 +61,8 @@ type Backend interface {
 // Prefetcher is a Backend whose blocks may be on other machines.
 type Prefetcher interface {
 	// Prefetch fetches the listed small blocks in batches, so that subsequent Reads find them
-	// locally. The argument named now is the number of leading blocks that will be read next. If
-	// those are already available, Prefetch does nothing. Errors are left for Read to report.
+	// locally. The "now" argument is the number of leading blocks that will be read next. If those
+	// are already available, Prefetch does nothing. Errors are left for Read to report.
 	Prefetch(ctx context.Context, list []namespace.Block, now int)
 }
 
@@ -112,6 +112,6 @@ type BlockSizes struct {
 	Small    int   // maximum size of a block that shares a disk file with others
 	MergeRun int   // number of consecutive small blocks that triggers a merge
 
-	// Deprecated: Use MergeRun. Merge only applies if MergeRun is 0.
+	// Deprecated: Use MergeRun. The Merge field applies only if MergeRun is 0.
 	Merge int
 }

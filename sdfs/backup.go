@@ -200,7 +200,7 @@ func markAsBackup(ctx context.Context, l *diskBackend) error {
 	}
 	files := l.currentState()
 	if _, begun := files.Get(incomingName); files.Len() > 0 && !(begun && files.Len() == 1) {
-		return fmt.Errorf("%s is a file store that contains files, not a backup; choose an empty directory",
+		return fmt.Errorf("%s is a non-empty file store, not a backup; choose an empty directory",
 			disk.Path(""))
 	}
 	if err := l.Propose(ctx, namespace.Entry{Kind: namespace.Replace, Name: incomingName}); err != nil {
@@ -229,10 +229,10 @@ type copier struct {
 	total    int64
 
 	mu         sync.Mutex               // guards the fields below
-	unreadable map[string]*CorruptError // files with a missing or damaged block, by name
+	unreadable map[string]*CorruptError // files with a missing or damaged block, keyed by name
 	done       int64
 	copied     []namespace.Block // complete blocks that the backup does not reference yet
-	bytes      int64             // total size of the blocks in the copied field
+	bytes      int64             // total size of the copied but unreferenced blocks
 }
 
 // Limits for copying blocks.

@@ -14,10 +14,11 @@ import (
 // A WriterOutput is the serializable result of a Writer: a file, a piece of a file, or one file in
 // a directory.
 type WriterOutput struct {
-	Entry       namespace.Entry // the entry that would commit this output alone
-	Position    int64           // sort key among the pieces of one file
-	Folder      Folder          // the directory in which this file has the number Position; zero for a standalone file
-	Placeholder bool            // keep the file only if no other files are written to its directory
+	Entry    namespace.Entry // the entry that would commit this output alone
+	Position int64           // sort key among the pieces of one file
+	// the directory that contains this file, numbered by Position; zero for a standalone file
+	Folder      Folder
+	Placeholder bool // keep the file only if no other files are written to its directory
 }
 
 // A Folder is a directory that a commit writes as a unit. It consists of all files whose names
@@ -27,9 +28,9 @@ type Folder struct {
 	Mode Mode // Replace removes other files, Append picks unused numbers, MustNotExist requires an empty directory
 }
 
-// CreatePiece starts one piece of a file that several Writers write and commit together. The place
-// argument is the piece's position in the file. The first piece is created by Create and has
-// position 0, and the others follow in ascending order. ctx is used as in Create.
+// CreatePiece starts one piece of a file that several Writers write and commit together. The
+// "place" argument is the piece's position in the file. The first piece is created by Create and
+// has position 0, and the others follow in ascending order. ctx is used as in Create.
 func (s *Store) CreatePiece(ctx context.Context, name string, place int64) (*Writer, error) {
 	if err := s.beginCall(); err != nil {
 		return nil, err
@@ -43,9 +44,9 @@ func (s *Store) CreatePiece(ctx context.Context, name string, place int64) (*Wri
 	return w, nil
 }
 
-// CreateInFolder starts the file with the given number, counting from 0, in a directory. The ending
-// argument is the suffix of its name. In MustNotExist mode, creating file 0 fails immediately if
-// the directory is not empty. ctx is used as in Create.
+// CreateInFolder starts the file with the given number, counting from 0, in a directory. The
+// "ending" argument is the suffix of the file's name. In MustNotExist mode, creating file 0 fails
+// immediately if the directory is not empty. ctx is used as in Create.
 func (s *Store) CreateInFolder(ctx context.Context, f Folder, number int, ending string) (*Writer, error) {
 	if err := s.beginCall(); err != nil {
 		return nil, err

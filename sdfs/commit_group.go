@@ -46,7 +46,7 @@ func (l *diskBackend) Propose(ctx context.Context, e namespace.Entry) error {
 	}
 	if p.sizeInLog() > wal.MaxPayload || len(e.List) > namespace.MaxList {
 		l.Free(p.staged)
-		return fmt.Errorf("a single change of %d files with %d blocks is too large (the limit is %d files)",
+		return fmt.Errorf("a commit that changes %d files with %d blocks is too large (the limit is %d files)",
 			max(1, len(e.List)), len(p.staged), namespace.MaxList)
 	}
 	if !l.queue.Put(p) {

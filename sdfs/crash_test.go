@@ -184,10 +184,10 @@ const (
 	parAppends = 4
 )
 
-// A played value holds the expected state of a store after an interrupted run.
+// played holds the expected state of a store after an interrupted run.
 type played struct {
 	acked contents
-	maybe contents // the alternative state in which the unacknowledged step took effect; may be nil
+	maybe contents // the expected state if the unacknowledged step took effect; may be nil
 	lines [parWriters]int
 }
 
@@ -302,8 +302,8 @@ func sizes(c contents) string {
 	return b.String()
 }
 
-// reopen opens the store, verifies it, and checks that it accepts writes. It then repeats this
-// after a power loss, since data that was visible once must remain.
+// reopen opens the store, verifies it, and checks that it accepts writes. It then repeats these
+// checks after a power loss, because data that has been visible must not disappear.
 func (p played) reopen(disk *disks.Disk) error {
 	ctx := context.Background()
 	for round := range 2 {
@@ -317,7 +317,7 @@ func (p played) reopen(disk *disks.Disk) error {
 		if err := p.verify(s); err != nil {
 			return errors.Join(fmt.Errorf("round %d: %w", round, err), s.Close())
 		}
-		if p.maybe != nil { // the state found now must persist
+		if p.maybe != nil { // whichever state was found must persist from now on
 			if p.acked, err = readAllFiles(s); err != nil {
 				return errors.Join(err, s.Close())
 			}
@@ -485,7 +485,7 @@ func testIOErrors(t *testing.T, errno syscall.Errno) {
 		runOn(t, disk)
 		all = disk.Ops()
 	}
-	stride := 7 // test a sample that shifts with the workload; SDFS_LONG=1 tests every operation
+	stride := 7 // the sample varies with the workload; SDFS_LONG=1 tests every operation
 	switch {
 	case long:
 		stride = 1

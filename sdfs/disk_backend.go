@@ -180,7 +180,7 @@ func (r *logReplayer) Apply(index uint64, payload []byte) error {
 	if err != nil {
 		return err
 	}
-	r.state, _ = namespace.Apply(r.state, index, e) // any rejection was already reported to the proposer
+	r.state, _ = namespace.Apply(r.state, index, e) // ignore rejections, which were already reported to the proposer
 	return nil
 }
 

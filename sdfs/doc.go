@@ -17,7 +17,7 @@
 // recreated, only removals and compaction are allowed.
 //
 // Before a write fails, the store compacts away dead blocks, using the reserve as scratch space,
-// and retries. This helps for segments whose live blocks total at most half the reserve (2 MB).
+// and retries. This works for segments whose live blocks total at most half the reserve (2 MB).
 // Other segments are reclaimed as more files are removed.
 //
 // # Writing a file

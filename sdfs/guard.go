@@ -25,7 +25,8 @@ func (s *Store) CreateGuard(ctx context.Context, name string) ([]*Writer, error)
 			}
 			continue
 		}
-		// On its own, a removal would fail with ErrNotFound, which callers do not retry.
+		// A removal alone would fail with ErrNotFound rather than ErrConflict, and callers do not
+		// retry after ErrNotFound.
 		removal := &Writer{
 			store: s, ctx: ctx, entry: namespace.Entry{Name: name, Kind: namespace.Remove},
 			content: contentWriter{store: s},

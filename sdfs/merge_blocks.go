@@ -86,7 +86,7 @@ func (s *Store) mergeWith(ctx context.Context, name string, find func(namespace.
 	return n, s.backend.ExplainError(err)
 }
 
-// merge merges the runs that the find function returns, and returns how many it merged.
+// merge merges the runs that the "find" callback selects, and returns how many it merged.
 func (s *Store) merge(ctx context.Context, name string, find func(namespace.Blocks) []blockRun) (int, error) {
 	select {
 	case s.mergeLock <- struct{}{}:

@@ -11,8 +11,8 @@ import (
 )
 
 // TestOpenOnFailingDisk fails each disk call in turn while opening and reading a store, after both
-// a clean close and a crash. Either Open returns the error or all files are intact, and the next
-// Open must find all files.
+// a clean close and a crash. Open must either return the error or find all files intact. In both
+// cases, the next Open must find all files.
 func TestOpenOnFailingDisk(t *testing.T) {
 	closed, want := closedStore(t)
 	killed := closed.Restart(true, 0)
@@ -68,8 +68,8 @@ func TestOpenOnFailingDisk(t *testing.T) {
 				}
 				return err
 			})
-			// Unreadable blocks are unavailable until the disk recovers. The other calls whose
-			// errors are ignored only measure space usage and are repeated later.
+			// Unreadable blocks are unavailable until the disk recovers. Errors are also ignored
+			// for calls that only measure space usage, because those calls are repeated later.
 			want := map[string]int{"list log": 1, "stat log": 1, "stat reserve": 1}
 			delete(ignored, "read segments") // the number of these reads varies
 			if !maps.Equal(ignored, want) {

@@ -22,7 +22,7 @@ type RestoreOptions struct {
 	Replace  bool
 	Progress func(done, total int64) // called with the bytes copied and the total to copy; may be nil
 
-	// Deprecated: Use Skip. Leave is called only if Skip is nil.
+	// Deprecated: Use Skip. The Leave function is called only if Skip is nil.
 	Leave func(name string) bool
 }
 

@@ -75,7 +75,8 @@ func TestSmallDisk(t *testing.T) {
 	}
 }
 
-// fillDisk writes until the disk is full, and records the acknowledged writes in the want map.
+// fillDisk writes until the disk is full, and records the acknowledged writes in the map of
+// expected contents.
 func fillDisk(t *testing.T, s *EmbeddedStore, round int, want contents) {
 	t.Helper()
 	var mu sync.Mutex

@@ -26,7 +26,7 @@ type WriteOptions struct {
 	// is skipped.
 	SkipFailed func(in InputFile, failed error) bool
 
-	// Deprecated: Use SkipFailed. Pass is called only if SkipFailed is nil.
+	// Deprecated: Use SkipFailed. The Pass function is called only if SkipFailed is nil.
 	Pass func(in InputFile, failed error) bool
 }
 

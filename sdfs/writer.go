@@ -16,7 +16,7 @@ type Mode int
 const (
 	Replace      Mode = iota // replace the file's content
 	Append                   // append; fails with ErrConflict if the file was replaced or removed since Create
-	MustNotExist             // fail Create or Commit with ErrExists
+	MustNotExist             // Create or Commit fails with ErrExists
 )
 
 // A Writer writes a file of any size, which becomes visible atomically when committed. It uses less
@@ -27,14 +27,14 @@ type Writer struct {
 	ctx         context.Context // context from Create, since Write does not take one
 	entry       namespace.Entry // the entry to commit, without its blocks
 	position    int64           // see WriterOutput.Position
-	folder      Folder          // see WriterOutput
+	folder      Folder          // see WriterOutput.Folder
 	existing    FileInfo        // the file at the time of Create; zero if it did not exist
-	placeholder bool            // see WriterOutput
+	placeholder bool            // see WriterOutput.Placeholder
 	content     contentWriter
 	err         error // first error from Write or End
 	ended       bool  // End was called
 	done        bool
-	mu          sync.Mutex // guards the done field, because a commit claims several writers
+	mu          sync.Mutex // guards the "done" field, because a commit claims several writers
 }
 
 // Create starts writing a file. ctx must remain valid until the write is finished. In MustNotExist

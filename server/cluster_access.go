@@ -107,7 +107,7 @@ func (a *clusterAccess) ScramKeys(name string) (session.ScramKeys, string, bool)
 	}, ticket, ok
 }
 
-// acquire returns a connection for token. The caller must call the release method when done.
+// acquire returns a connection for token. The caller must release the connection when done.
 func (a *clusterAccess) acquire(ctx context.Context, token string) (*sharedConnection, error) {
 	a.mu.Lock()
 	c := a.connections[token]
@@ -127,7 +127,7 @@ func (a *clusterAccess) acquire(ctx context.Context, token string) (*sharedConne
 		err = before.Close()
 	}
 	if a.connections[token] != nil || len(a.connections) < maxConnections {
-		// In these cases the connection is not shared.
+		// Share the new connection, unless that would add an entry beyond maxConnections.
 		a.connections[token] = c
 	}
 	return c, err

@@ -19,7 +19,7 @@ import (
 const SlotsPerCore = 4
 
 // newClusterEngine returns an engine that plans queries over a cluster's store and executes them
-// with the run function. The slots argument is the total number of slots in the cluster.
+// with the given callback. The slots argument is the total number of slots in the cluster.
 func newClusterEngine(cfg engine.Config, store *sdfs.Store, run engine.GraphRunner, slots int) *engine.Engine {
 	cfg.Files, cfg.Remote, cfg.Run = store, true, run
 	cfg.MaxTasks, cfg.Parallelism = state.MaxSlots, parallelismOf(slots)

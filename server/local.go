@@ -39,11 +39,11 @@ type LocalConfig struct {
 	Warn func(text string)
 }
 
-// maxPendingConnections is lower than the limit on a cluster server, because a request URL can be
-// as long as 1 MB here.
+// maxPendingConnections limits unauthenticated connections. It is lower than on a cluster server,
+// because a request URL can be as long as 1 MB here.
 const maxPendingConnections = 64
 
-// ServeLocal serves clients on l until ctx is done, and then closes l. The at argument is the
+// ServeLocal serves clients on l until ctx is done, and then closes l. The "at" argument is the
 // listener's loopback address.
 func ServeLocal(ctx context.Context, l net.Listener, at netip.AddrPort, cfg LocalConfig) error {
 	gov := governor.Start(cfg.Memory)
@@ -145,8 +145,8 @@ func governedRunner(gov *governor.Governor, memory int64) engine.GraphRunner {
 	}
 }
 
-// allocatedBytes returns the bytes that a query has taken from its buffer pool, including untracked
-// ones.
+// allocatedBytes returns the number of bytes that a query has taken from its buffer pool, including
+// untracked bytes.
 func allocatedBytes(rt *task.Runtime) int64 {
 	if limited, ok := rt.Env.Alloc.(*vec.Limited); ok {
 		if pool, ok := limited.Allocator.(*recycle.Pool); ok {

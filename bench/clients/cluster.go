@@ -56,7 +56,7 @@ func startCluster(binary string, count int) (*cluster, error) {
 	return c, nil
 }
 
-// freePorts finds count consecutive free ports and returns the first.
+// freePorts finds the given number of consecutive free ports and returns the first port.
 func freePorts(count int) (int, error) {
 	for range 100 {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -148,7 +148,7 @@ func (s *session) close() error { return errors.Join(s.in.Close(), s.cmd.Wait())
 type load struct{ sessions []*session }
 
 // startLongQueries starts queries that would run for hours if they were not stopped. It also starts
-// sessions that read one row of a large result and then stall.
+// sessions, each of which reads one row of a large result and then stalls.
 func (c *cluster) startLongQueries(long, stopped int) (*load, error) {
 	l := &load{}
 	for i := range stopped + long {

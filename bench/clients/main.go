@@ -114,7 +114,7 @@ func smallQuery(rnd *rand.Rand) query {
 	return query{"FROM 'events.parquet' SORT at DESC LIMIT 100;", 100}
 }
 
-// trivialQuery returns either a query that reads no data or one that a dashboard would run
+// trivialQuery returns either a query that reads no data or a query that a dashboard would run
 // repeatedly.
 func trivialQuery(rnd *rand.Rand) query {
 	if rnd.IntN(2) == 0 {
@@ -175,7 +175,7 @@ func report(what string, took []time.Duration, span, servers, users time.Duratio
 		what, float64(len(took))/span.Seconds(), at(.5), at(.99), at(1), each(servers), each(users))
 }
 
-// readLines reads and discards count lines.
+// readLines reads and discards the given number of lines.
 func readLines(r *bufio.Reader, count int) error {
 	for range count {
 		if _, err := r.ReadSlice('\n'); err != nil {

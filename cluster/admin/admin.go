@@ -83,7 +83,7 @@ func (a *Admin) readNodes(ctx context.Context) (resp *api.ReadResponse, stale, e
 }
 
 // read fetches part of the cluster state for a listing. If the leader cannot be queried, it falls
-// back to one node's local state and returns the leader's error as the result named stale.
+// back to one node's local state and reports the leader's error in the stale return value.
 func (a *Admin) read(ctx context.Context, req *api.ReadRequest) (resp *api.ReadResponse, stale, err error) {
 	brief, cancel := context.WithTimeout(ctx, a.Wait/2)
 	defer cancel()
@@ -103,8 +103,8 @@ func (a *Admin) read(ctx context.Context, req *api.ReadRequest) (resp *api.ReadR
 	return resp, err, nil
 }
 
-// show writes a listing and returns err. If err only reports that part of the listing is missing,
-// the rest is still written.
+// show writes a listing and returns err. If err only means that the listing is incomplete, show
+// still writes the available rows.
 func (a *Admin) show(t listing.Table, err error) error {
 	if len(t.Schema) == 0 {
 		return err

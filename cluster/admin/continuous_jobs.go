@@ -50,12 +50,12 @@ func (a *Admin) DropJob(ctx context.Context, name string, drain bool) error {
 	if err := jobs.WaitDrained(ctx, job.GetId()); err != nil {
 		return err
 	}
-	a.Out.Noticef("job %s drained and dropped", job.GetName())
+	a.Out.Noticef("job %s has been drained and dropped", job.GetName())
 	return nil
 }
 
-// explainMissingJob replaces state.ErrNoJob with a more helpful error, which includes a hint if
-// name is the ID of a query. Other errors are returned unchanged.
+// explainMissingJob replaces state.ErrNoJob with a more helpful error, which includes a hint if the
+// given name is the ID of a query. Other errors are returned unchanged.
 func (a *Admin) explainMissingJob(ctx context.Context, name string, err error) error {
 	if !errors.Is(err, state.ErrNoJob) {
 		return err
@@ -107,8 +107,8 @@ func addContinuousRows(resp *api.ListStreamsResponse, t *listing.Table) {
 	}
 }
 
-// currentProblem returns the warnings of a job and the reason why it is failing or waiting. If it
-// has no such problem, the result is its last error.
+// currentProblem returns a job's warnings and the reason why the job is failing or waiting. If
+// there are none, it returns the job's last error.
 func currentProblem(j *api.StreamInfo) string {
 	var texts []string
 	if j.GetRetryMicros() != 0 {

@@ -149,8 +149,8 @@ func workOf(ctx context.Context, c *client.Client, n *api.NodeInfo) (work []stri
 		if j.GetEndedMicros() != 0 {
 			continue
 		}
-		// A query counts as soon as the Raft log assigns slots to it, even if its tasks have not
-		// started.
+		// A query counts as work as soon as the Raft log assigns slots to it, even if its tasks
+		// have not started.
 		full, err := c.Read(ctx, &api.ReadRequest{What: &api.ReadRequest_Jobs{Jobs: &api.JobQuery{Id: j.GetId()}}})
 		if err != nil {
 			return nil, false, err

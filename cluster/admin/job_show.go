@@ -18,7 +18,7 @@ import (
 	"github.com/rainsql/rainsql/internal/listing"
 )
 
-// JobDetail selects what ShowJob lists.
+// JobDetail selects which details ShowJob lists.
 type JobDetail struct {
 	Tasks  bool // list tasks instead of stages
 	Stages bool // list the stages of a continuous job's last epoch

@@ -149,8 +149,8 @@ func (lf logFormat) formatLine(l *api.OwnLine, level, text string) string {
 }
 
 // receiveAll handles each message in a server's response stream. Once part of the response has
-// arrived, the call must not be retried on another server, so any later error is reported through
-// the failed parameter instead of being returned.
+// arrived, the call must not be retried on another server, so a later error is not returned. It is
+// reported through the parameter named failed.
 func receiveAll[T any](
 	ctx context.Context, stream grpc.ServerStreamingClient[T], failed *error, handle func(*T) error,
 ) error {

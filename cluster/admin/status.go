@@ -92,8 +92,8 @@ func nodeProblems(nodes []*api.NodeInfo) (found []problem) {
 	return found
 }
 
-// removalText describes when a down node will be removed, which triggers replication of its blocks
-// to other nodes.
+// removalText describes when a down node will be removed. The removal triggers replication of the
+// node's blocks to other nodes.
 func removalText(n *api.NodeInfo) string {
 	switch at := n.GetRemovalMicros(); {
 	case at > 0:
@@ -117,7 +117,7 @@ func nameForCommand(nodes []*api.NodeInfo, n *api.NodeInfo) string {
 	return n.GetName()
 }
 
-// certificateWarning is how long before a certificate expires that Status starts reporting it.
+// certificateWarning is how far in advance Status warns that a certificate will expire.
 const certificateWarning = 14 * 24 * time.Hour
 
 // certificateProblems returns a problem for each node whose certificate expires soon.

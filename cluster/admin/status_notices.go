@@ -123,8 +123,8 @@ func waitingJobsText(jobs []*api.StreamInfo) string {
 }
 
 // versionsText lists the versions that the nodes run, if there is more than one. Mixed versions are
-// a notice rather than a problem, because a rolling upgrade that waits for a healthy status after
-// each node would otherwise never finish.
+// a notice rather than a problem. Otherwise, a rolling upgrade that waits for a healthy status
+// after each node would never finish.
 func versionsText(nodes []*api.NodeInfo) string {
 	by := map[string][]string{}
 	for _, n := range nodes {

@@ -86,8 +86,8 @@ func TestVotersText(t *testing.T) {
 	}
 }
 
-// TestNodesOfOneName checks that the suggested command identifies the lost node when a node has
-// lost its disk and rejoined under the same name.
+// TestNodesOfOneName simulates a node that loses its disk and rejoins under the same name. It
+// checks that the suggested command identifies the old, lost node.
 func TestNodesOfOneName(t *testing.T) {
 	lost := &api.NodeInfo{Id: make([]byte, 16), Name: "n2", Status: "down", SinceMicros: 1}
 	lost.Id[0] = 7

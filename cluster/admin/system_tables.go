@@ -103,8 +103,8 @@ func listBlocks(ctx context.Context, c *client.Client) (listing.Table, error) {
 	return t, nil
 }
 
-// lostBlocks adds rows for the blocks that no server holds. It looks up only the files that have
-// fewer blocks listed than expected.
+// lostBlocks adds rows for the blocks that no server holds. It looks up a file only if fewer of its
+// blocks were listed than expected.
 func lostBlocks(ctx context.Context, store *files.ClusterStore, at map[blockAt]*blockRow) error {
 	found := map[string]int{}
 	for key := range at {

@@ -194,8 +194,8 @@ func TestPowerLost(t *testing.T) {
 	}
 }
 
-// unnamed stores a large block as if a LocalWriter had stopped before the block's directory entry
-// became durable.
+// unnamed stores a large block whose directory entry is not yet durable, as if a LocalWriter had
+// stopped early.
 func unnamed(t *testing.T, l *LocalStore, b namespace.Block, data []byte) {
 	t.Helper()
 	if len(data) <= block.MaxSmall {
@@ -214,8 +214,8 @@ func unnamed(t *testing.T, l *LocalStore, b namespace.Block, data []byte) {
 	}
 }
 
-// TestHave checks that a server reports its intact blocks and its ring epoch, and that the call
-// fails if the server's log has not reached the index in the request.
+// TestHave checks that a server reports its intact blocks and its ring epoch. It also checks that
+// the call fails if the server's log has not reached the requested index.
 func TestHave(t *testing.T) {
 	disk := disks.New()
 	p := open(t, disk, 1, nil)

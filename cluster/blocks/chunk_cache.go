@@ -44,8 +44,8 @@ func (c *chunkCache) readThrough(b namespace.Block, off int64, dst []byte, willR
 	return nil
 }
 
-// readRun either reads a run of whole chunks directly into dst or reads a single chunk through the
-// cache.
+// readRun either reads consecutive whole chunks directly into dst or reads a single chunk through
+// the cache.
 func (c *chunkCache) readRun(b namespace.Block, off int64, dst []byte, willReread bool, get rangeReader) (int, error) {
 	size := int64(block.Chunk)
 	if b.Length <= block.MaxSmall {

@@ -257,7 +257,7 @@ func (w *clientWriter) run(ctx context.Context) {
 		// waitForPart too soon, and waitForPart would go back to sleep.
 		stop := context.AfterFunc(ctx, w.wake)
 		defer stop()
-		id := block.NewID() // use a new ID, since an abandoned server may still be writing the previous one
+		id := block.NewID() // use a new ID, since an abandoned server may still be writing a block with the old ID
 		stream, err := api.NewFilesClient(conn).Stage(ctx)
 		if err != nil {
 			return err

@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// hanging is a disk on which the fsync of a small block hangs.
+// A hanging disk blocks when a small block is fsynced.
 type hanging struct {
 	vfs.FS
 	until chan struct{}

@@ -42,8 +42,8 @@ type LocalStore struct {
 	store   *block.Store
 	damages damageLog // damaged replicas found since startup
 
-	// confirmLock is read-locked while this server confirms its replicas to other servers, and
-	// write-locked while it frees misplaced replicas.
+	// confirmLock is read-locked while this server confirms to other servers that it has replicas.
+	// It is write-locked while this server frees misplaced replicas.
 	confirmLock sync.RWMutex
 
 	refusedAt atomic.Int64 // time of the last out-of-space error, in Unix nanoseconds; 0 if none
@@ -149,8 +149,8 @@ func (l *LocalStore) Has(b namespace.Block) bool {
 // checkSpace returns an error if there is no space for new blocks.
 func (l *LocalStore) checkSpace() error { return l.checkFreeBytes(l.cfg.MinFreeBytes) }
 
-// checkFreeBytes returns an error if the requested space is not available, even after emptying the
-// trash.
+// checkFreeBytes returns an error if the requested space is not available, even after the trash has
+// been emptied.
 func (l *LocalStore) checkFreeBytes(bytes int64) error {
 	free := vfs.Free(l.cfg.FS)
 	if free >= 0 && free < bytes {
@@ -334,8 +334,8 @@ func (l *LocalStore) recheckDamaged(ctx context.Context, b namespace.Block) erro
 }
 
 // LockCopies acquires or releases the lock that keeps FreeIf from removing replicas. The caller
-// must hold this lock while confirming replicas to another server, because that server may then
-// delete its own replicas.
+// must hold this lock while it confirms to another server that the replicas exist, because that
+// server may then delete its own copies.
 func (l *LocalStore) LockCopies(lock bool) {
 	if lock {
 		l.confirmLock.RLock()
@@ -345,7 +345,7 @@ func (l *LocalStore) LockCopies(lock bool) {
 }
 
 // FreeIf removes replicas that belong on other servers, provided that the mayFree callback returns
-// true. It never runs while replicas are being confirmed to another server.
+// true. It never runs while this server is confirming to another server that it has replicas.
 func (l *LocalStore) FreeIf(mayFree func() bool, ids ...namespace.BlockID) (bool, error) {
 	l.confirmLock.Lock()
 	defer l.confirmLock.Unlock()

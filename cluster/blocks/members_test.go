@@ -31,9 +31,10 @@ func (m *mutableLog) WaitApplied(ctx context.Context, index uint64) (*state.Stat
 	return staticLog{m.State()}.WaitApplied(ctx, index)
 }
 
-// TestMembersChange checks that a writer that cannot reach enough servers proceeds as soon as the
-// dead server is marked down, whether during or after the write. If the server is not marked down,
-// the writer retries periodically in case the server has only stalled, and eventually gives up.
+// TestMembersChange tests a writer that cannot reach enough servers. The writer must proceed as
+// soon as the dead server is marked down, whether that happens during or after the write. If the
+// server is not marked down, the writer retries periodically in case the server has only stalled,
+// and eventually gives up.
 func TestMembersChange(t *testing.T) {
 	for name, tc := range map[string]struct {
 		after time.Duration // delay from the failure to MarkDown; negative means never

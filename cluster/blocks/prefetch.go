@@ -23,9 +23,9 @@ import (
 const maxPerRequest = 1024
 
 // Prefetch loads the small blocks in list into the cache for later calls to Read, skipping those
-// that are already cached. The now argument is the number of leading blocks that are needed
-// immediately; if all of them are cached, Prefetch does nothing. It ignores failures, which Read
-// reports later.
+// that are already cached. The argument named now specifies how many blocks at the start of the
+// list are needed immediately. If all of those are cached, Prefetch does nothing. It ignores
+// failures, which Read reports later.
 func (g *ClientStore) Prefetch(ctx context.Context, list []namespace.Block, now int) {
 	if len(g.readFrom) > 0 || len(g.cache.missing(list[:now])) == 0 {
 		return
@@ -88,12 +88,12 @@ func (p *ReplicatedStore) Prefetch(ctx context.Context, list []namespace.Block, 
 	_ = calls.Wait() // Read fetches any missing blocks, trying other servers
 }
 
-// missing returns the small blocks in list that are neither stored locally nor cached.
+// missing returns the listed small blocks that are neither stored locally nor cached.
 func (p *ReplicatedStore) missing(list []namespace.Block) []namespace.Block {
 	return slices.DeleteFunc(p.cache.missing(list), p.local.Has)
 }
 
-// missing returns the small blocks in list that are not cached.
+// missing returns the listed small blocks that are not cached.
 func (c *chunkCache) missing(list []namespace.Block) []namespace.Block {
 	var out []namespace.Block
 	for _, b := range list {

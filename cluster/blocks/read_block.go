@@ -124,7 +124,7 @@ func (p *ReplicatedStore) readFromServers(
 	return failed, fmt.Errorf("block %s: %w: %s", b.ID, kind, strings.Join(said, "; "))
 }
 
-// sortSilentLast returns list with the unresponsive servers moved to the end.
+// sortSilentLast returns the list with the unresponsive servers moved to the end.
 func (p *ReplicatedStore) sortSilentLast(v *Placement, list []state.ID) []state.ID {
 	var first, silent []state.ID
 	for _, id := range list {
@@ -167,7 +167,7 @@ func (p *ReplicatedStore) getWithTimeout(
 	defer cancel(nil)
 	alarm := time.AfterFunc(patience, func() { cancel(slow) })
 	defer alarm.Stop()
-	var got atomic.Bool // set once data arrives, since the data may saturate the link and delay pings
+	var got atomic.Bool // set once data arrives, because a transfer may saturate the link and delay pings
 	if id != p.self.Node {
 		var stop func()
 		ctx, stop = wire.WithSilenceGuard(ctx, pingAfter, func() bool {

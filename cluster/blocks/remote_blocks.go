@@ -298,7 +298,7 @@ func checkPiece(b namespace.Block, sums []uint32, off, to int64, data []byte) er
 	return nil
 }
 
-// QueryBlocks asks a server which of the blocks in list it has. If the read flag is set, the server
+// QueryBlocks asks a server which of the listed blocks it has. If the read flag is set, the server
 // counts only the blocks that it can read intact from disk. QueryBlocks returns an error if the
 // server does not respond or has a newer ring than placement v.
 func (p *ReplicatedStore) QueryBlocks(

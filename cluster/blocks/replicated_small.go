@@ -60,7 +60,7 @@ type smallGroup struct {
 	targets   []state.ID       // servers not tried yet
 	skipped   []state.ID       // servers skipped as slow or unresponsive
 	inFlight  int              // number of requests awaiting a response
-	answers   chan groupAnswer // has room for every response
+	answers   chan groupAnswer // buffered to hold every response
 }
 
 // groupAnswer is a server's response to the write of a group.
@@ -71,8 +71,8 @@ type groupAnswer struct {
 }
 
 // slowGroupFactor limits how long slow servers may keep writing a group of blocks after the group
-// has enough replicas. It is a multiple of ReplicatedConfig.SlowAfter. A slightly late replica is
-// still useful.
+// has enough replicas. The limit is slowGroupFactor times ReplicatedConfig.SlowAfter. The writes
+// are not canceled immediately because a slightly late replica is still useful.
 const slowGroupFactor = 4
 
 // putGroup sends a group of small blocks to its owners. If an owner fails or is slow, another

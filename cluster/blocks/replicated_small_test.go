@@ -100,7 +100,7 @@ func (c *peers) count(n byte) (under, most, asked int) {
 }
 
 // appends stores groups of small blocks from four goroutines for the given duration. It returns the
-// total number of groups and the number that waited for a slow server.
+// total number of groups and the number of groups that had to wait for a slow server.
 func (c *peers) appends(t *testing.T, long time.Duration) (all, waited int) {
 	var mu sync.Mutex
 	var lanes sync.WaitGroup
@@ -212,8 +212,8 @@ func TestSlowServerNeeded(t *testing.T) {
 	})
 }
 
-// TestLateCopy checks that a slightly late server still stores the group, even though other servers
-// were substituted for it.
+// TestLateCopy checks that a server that responds slightly late still stores the group of blocks,
+// even though other servers have taken its place.
 func TestLateCopy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newPeers(t, 5)
@@ -241,8 +241,8 @@ func TestLateCopy(t *testing.T) {
 	})
 }
 
-// TestOtherServer checks that a server is not reported as the holder of blocks that another server
-// or an earlier incarnation stored.
+// TestOtherServer checks that a server is not reported as the holder of blocks that were actually
+// stored by another server or by its own earlier incarnation.
 func TestOtherServer(t *testing.T) {
 	for name, tc := range map[string]struct {
 		first, later state.Holder // the servers that answer the first message and the later messages, respectively

@@ -45,8 +45,8 @@ func (c *sharedPiece) release() {
 	}
 }
 
-// replicaWriter sends a block to one server. Its goroutine sends the queued parts, waits for the
-// block's description on the end channel, and then finishes the write.
+// replicaWriter sends a block to one server. Its goroutine sends the queued parts, waits to receive
+// the block's description from the channel named end, and then finishes the write.
 type replicaWriter struct {
 	node   state.ID
 	queue  chan *sharedPiece
@@ -360,9 +360,9 @@ func (p *ReplicatedStore) addReplicas(
 	return holders, err
 }
 
-// memberChangeWait is how long a writer keeps trying to replicate an under-replicated block. It is
-// long enough that dead servers have been marked down, which lowers the required number of
-// replicas, and stalled servers have recovered.
+// memberChangeWait is how long a writer keeps trying to replicate an under-replicated block. It
+// gives stalled servers time to recover. It also leaves time for dead servers to be marked down,
+// which lowers the required number of replicas.
 const memberChangeWait = 20 * time.Second
 
 // ensureWithRetry retries EnsureCopies, because giving up would force the writer to write the

@@ -22,14 +22,15 @@ import (
 type Service struct {
 	api.UnimplementedBlocksServer
 	Store *ReplicatedStore
-	// ReplicationStatus returns the number of blocks missing from this server, how many of those
-	// exist on no server, and the log index at which they were counted. The field may be nil.
+	// ReplicationStatus returns the number of blocks missing from this server, the number of those
+	// blocks that exist on no server, and the log index at which they were counted. The field may
+	// be nil.
 	ReplicationStatus func() (missing, lost int64, index uint64)
 	// CertificateEnds returns the expiration time of the server's certificate. If it is nil or
 	// returns the zero time, the server has no certificate.
 	CertificateEnds func() time.Time
-	// FreeableBlocks reports which blocks no log entry or reader can still need. It works only on
-	// the leader.
+	// FreeableBlocks reports which blocks are no longer needed by any log entry or reader. It works
+	// only on the leader.
 	FreeableBlocks func(ctx context.Context, ids []namespace.BlockID, index uint64) ([]bool, error)
 }
 
@@ -69,7 +70,7 @@ func (s *Service) put(stream grpc.ClientStreamingServer[api.PutRequest, api.PutR
 	return w.Finish(end)
 }
 
-// ReceiveBlock copies a block's data from stream to w. It returns the description of the block,
+// ReceiveBlock copies a block's data from the stream to w. It returns the block's description,
 // which the data is expected to match.
 func ReceiveBlock(stream interface {
 	Recv() (*api.PutRequest, error)

@@ -18,12 +18,12 @@ type slowServers struct {
 
 type peerState struct {
 	inFlight int  // number of groups being sent
-	isSlow   bool // set when a group is stored late; cleared when one is stored in time
+	isSlow   bool // set when the server stores a group too slowly; cleared when it stores one in time
 }
 
 // beginSend records that a group is being sent to a server, and marks the server as slow if the
-// send takes longer than limit. It returns false if the server should be skipped. Otherwise, the
-// caller must call the returned end function.
+// send takes longer than the given limit. It returns false if the server should be skipped.
+// Otherwise, the caller must call the returned end function.
 func (l *slowServers) beginSend(id state.ID, limit time.Duration, evenIfSlow bool) (end func(error), ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -63,7 +63,7 @@ func (c *Client) callUntilAnswered(
 				failing = time.Now() // the call made progress until the connection broke
 			}
 			why := errors.New(status.Convert(err).Message())
-			if !reached { // report an error response in preference to a lack of response
+			if !reached { // prefer an error that a node returned to an error for a missing response
 				last = fmt.Errorf("%s: %w", addr, why)
 			}
 			switch status.Code(err) {
@@ -73,7 +73,9 @@ func (c *Client) callUntilAnswered(
 				last = fmt.Errorf("%s: %w", addr, why)
 			case codes.Unavailable, codes.DeadlineExceeded, codes.Canceled, codes.Unknown, codes.Internal:
 				mayHaveTakenEffect = mayHaveTakenEffect || seen.sent.Load() && !isLeaderUnreachable(err)
-				c.pingAll() // a call that fails immediately does not reveal how long the node has been silent, so ping
+				// ping the nodes, because an immediate failure does not show how long a node has
+				// been silent
+				c.pingAll()
 			case codes.PermissionDenied, codes.Unauthenticated:
 				denied = why // a lagging node may not know a new token yet
 			default:
@@ -146,7 +148,7 @@ func (c *Client) callNode(
 type callProgress struct {
 	sent     atomic.Bool // the request was sent
 	got      atomic.Bool // part of a response was received
-	answered atomic.Bool // the node ended the call or started to respond
+	answered atomic.Bool // the node has ended the call or started to respond
 
 	last   atomic.Int64 // time of the last response, in Unix nanoseconds; 0 if none
 	stays  atomic.Bool  // see StayWithNode

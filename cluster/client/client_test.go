@@ -142,8 +142,8 @@ func TestClosed(t *testing.T) {
 	}, n)
 }
 
-// TestWindow checks that a slow change is applied no matter how many others are submitted in the
-// meantime. The other changes must wait, so that they do not push the slow one out of the
+// TestWindow checks that a slow change is applied no matter how many other changes are submitted in
+// the meantime. Those changes must wait, so that they do not push the slow change out of the
 // deduplication window.
 func TestWindow(t *testing.T) {
 	m := &machine{state: state.New()}
@@ -197,12 +197,12 @@ func TestWindow(t *testing.T) {
 	}, n)
 }
 
-// TestClock checks that a change rejected because of a clock jump is retried once with the correct
-// time, unless an earlier attempt may have been applied.
+// TestClock checks that if a change is rejected because of a clock jump, it is retried once with
+// the correct time, unless an earlier attempt may have been applied.
 func TestClock(t *testing.T) {
 	type calls = [2]int // Propose and Status calls, including the initial proposal
 	for name, test := range map[string]struct {
-		then  answer // if nil, the fake state machine supplies the response
+		then  answer // if this is nil, the fake state machine supplies the response
 		ahead time.Duration
 		want  error
 		calls calls

@@ -143,14 +143,15 @@ func (n *node) calls() [2]int {
 	return [2]int{n.proposed, n.timed}
 }
 
-// does returns an answer function that always responds with the given status.
+// does builds an answer function that always responds with the given status.
 func does(code codes.Code, message string) answer {
 	return func(context.Context, int, state.Entry) (*api.ProposeResponse, error) {
 		return &api.ProposeResponse{}, status.Error(code, message)
 	}
 }
 
-// first returns an answer function that treats the first proposal differently from all later ones.
+// first builds an answer function that treats the first proposal differently from all later
+// proposals.
 func first(one, others answer) answer {
 	return func(ctx context.Context, n int, e state.Entry) (*api.ProposeResponse, error) {
 		if n == 0 {

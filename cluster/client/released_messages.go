@@ -30,8 +30,8 @@ var noConnection = []string{
 	`connection error: desc = "transport: authentication handshake failed`,
 }
 
-// isLeaderUnreachable reports whether the contacted node could not connect to the leader, in which
-// case the node forwards gRPC's error.
+// isLeaderUnreachable reports whether the contacted node could not connect to the leader. In that
+// case, the node forwards gRPC's error.
 func isLeaderUnreachable(err error) bool {
 	return status.Code(err) == codes.Unavailable && slices.ContainsFunc(noConnection, func(begins string) bool {
 		return strings.HasPrefix(status.Convert(err).Message(), begins)

@@ -33,8 +33,8 @@ func (c *Client) Propose(ctx context.Context, e state.Entry) (Outcome, error) {
 	return change.Propose(ctx, e)
 }
 
-// A Change is a request that takes effect once, no matter how often it is sent. It is not safe for
-// concurrent use. The caller must call End.
+// A Change is a request that takes effect once, no matter how many times it is sent. It is not safe
+// for concurrent use. The caller must call End.
 type Change struct {
 	client *Client
 	seq    uint64
@@ -97,7 +97,7 @@ func (h *Change) Propose(ctx context.Context, e state.Entry) (Outcome, error) {
 	})
 }
 
-// Send sends the change by invoking the call function on each node in turn.
+// Send sends the change by invoking the given callback for each node in turn.
 func (h *Change) Send(
 	ctx context.Context, call func(context.Context, grpc.ClientConnInterface, Stamp) (*api.ProposeResponse, error),
 ) (Outcome, error) {
@@ -109,9 +109,9 @@ func (h *Change) Send(
 	return o, err
 }
 
-// sendOnce sends the change, stamped with the estimated cluster time. The retry result is true if
-// only the timestamp was rejected. In that case one of the clocks has been changed, and the next
-// attempt fetches the cluster's time again.
+// sendOnce sends the change, stamped with the estimated cluster time. It returns true for retry if
+// only the timestamp was rejected. In that case the client's or the cluster's clock has been
+// changed, and the next attempt fetches the cluster's time again.
 func (h *Change) sendOnce(
 	ctx context.Context, call func(context.Context, grpc.ClientConnInterface, Stamp) (*api.ProposeResponse, error),
 ) (o Outcome, retry bool, err error) {

@@ -24,7 +24,8 @@ func (c *Client) pingAll() {
 	}
 }
 
-// isLost reports whether a node has been silent for the given duration while another node responds.
+// isLost reports whether a node has been silent for the given duration while another node has been
+// responding.
 func (c *Client) isLost(addr string, patience time.Duration) bool {
 	return c.pinger.SilentFor(addr) >= patience && slices.ContainsFunc(c.addresses(), func(other string) bool {
 		return c.pinger.HasAnswered(other) && c.pinger.SilentFor(other) < pingAfter
@@ -38,10 +39,9 @@ func (c *Client) isCutOff() bool {
 	})
 }
 
-// withSilenceGuard returns a context for a call that is canceled if the node stops responding. An
+// withSilenceGuard returns a call context that is canceled if the node stops responding. An
 // unbounded call that has already been sent gets a longer timeout, which grows with each attempt.
-// The reason is that the call's data may saturate a slow link and delay pings, and that such a call
-// is expensive to restart.
+// Such a call is expensive to restart, and its data may saturate a slow link and delay pings.
 func (c *Client) withSilenceGuard(
 	ctx context.Context, addr string, t *callProgress, unbounded bool, silentCalls int,
 ) (context.Context, func()) {
@@ -68,8 +68,9 @@ func (c *Client) withSilenceGuard(
 // client then tries another node.
 func IsSilenced(ctx context.Context) bool { return wire.IsSilenced(ctx) }
 
-// StayWithNode pins a call to its node for as long as any node responds. Use it for calls that
-// cannot be restarted on another node. ctx must be the call's context or derived from it.
+// StayWithNode keeps a call on its current node as long as any node in the cluster responds. Use it
+// for calls that cannot be restarted on another node. ctx must be the call's context or derived
+// from it.
 func StayWithNode(ctx context.Context) {
 	if t, ok := ctx.Value(progressKey{}).(*callProgress); ok {
 		t.stays.Store(true)

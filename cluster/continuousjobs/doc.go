@@ -17,18 +17,19 @@
 //
 // # Raft entries
 //
-// The server that receives a client's request proposes StreamCreate, StreamWant (run, pause or
-// drain), StreamReplace (a new query) or StreamDrop. Draining writes the open windows and ends the
-// job. The leader proposes StreamDrive, which makes a server the driver. The index of that entry is
-// the driver's term. The driver of the current term proposes StreamFail and StreamEnd.
+// When a client sends a request, the server that receives it proposes StreamCreate, StreamWant
+// (run, pause or drain), StreamReplace (a new query) or StreamDrop. Draining writes the open
+// windows and ends the job. The leader proposes StreamDrive, which makes a server the driver. The
+// index of that entry is the driver's term. The driver of the current term proposes StreamFail and
+// StreamEnd.
 //
-// A job is rejected if it would write to the same file as another job, or follow another job's
-// updating result. Because the state machine cannot parse queries, the server that receives the
-// request extracts the files from the queries of all jobs (planner/jobfiles). It then proposes
-// StreamAdmit with the index of the state that it checked. If another job has changed since that
-// index, the state machine rejects the entry and the server repeats the check. As a result, only
-// one of two concurrent clients can claim a file. While any server runs a version without
-// StreamAdmit, the others propose StreamCreate and StreamReplace, which do not have this
+// A job is rejected if it would write to the same file as another job, or if it would follow
+// another job's updating result. Because the state machine cannot parse queries, the server that
+// receives the request extracts the files from the queries of all jobs (planner/jobfiles). It then
+// proposes StreamAdmit with the index of the state that it checked. If another job has changed
+// since that index, the state machine rejects the entry and the server repeats the check. As a
+// result, only one of two concurrent clients can claim a file. While any server runs a version
+// without StreamAdmit, the others propose StreamCreate and StreamReplace, which do not have this
 // protection.
 //
 // The Raft log stores each job's query, parameters, settings, user, driver, term and failures, and
@@ -39,10 +40,10 @@
 //
 // # Failures
 //
-//   - If the driver goes down or restarts, the entry that records this also ends its epochs, and
-//     the leader reassigns the job.
+//   - If the driver goes down or restarts, the entry that records the event also ends the driver's
+//     epochs, and the leader reassigns the job.
 //   - If the driver is partitioned from the cluster without noticing, its epochs cannot commit,
-//     because the log names another driver.
+//     because the log has assigned the job to another driver.
 //   - If the leader goes down, jobs keep running. Jobs that need a driver wait for the next leader.
 //   - If a loop fails, it is retried indefinitely, on another server if possible. The backoff
 //     starts at 1 s and doubles up to 5 minutes. It is reset once the loop has run for as long as

@@ -65,9 +65,10 @@ func isFollowed(path, target string) bool {
 	return found && err == nil
 }
 
-// CheckOverlap returns a *state.Refusal if the files of the job spec conflict with those of another
-// job. If spec replaces an existing job, the before argument is the old definition, and any
-// conflicts that the old definition already had are ignored. Otherwise that argument is nil.
+// CheckOverlap returns a *state.Refusal if the files of the given job conflict with the files of
+// another job. If the job replaces an existing one, the argument named before holds the old
+// definition, and conflicts that the old definition already had are ignored. For a new job, that
+// argument is nil.
 func CheckOverlap(
 	parse func(text string, params map[string]string) JobFiles,
 	spec state.ContinuousJobSpec, before *state.ContinuousJobSpec, others []state.ContinuousJobSpec,
@@ -85,7 +86,8 @@ func CheckOverlap(
 	return nil
 }
 
-// checkOverlap applies CheckOverlap to the jobs of the cluster. The before argument may be nil.
+// checkOverlap applies CheckOverlap to the jobs of the cluster. The argument named before may be
+// nil.
 func (s *Supervisor) checkOverlap(now *state.State, spec state.ContinuousJobSpec, before *state.ContinuousJob) error {
 	if s.cfg.ParseFiles == nil {
 		return nil

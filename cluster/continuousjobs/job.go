@@ -70,7 +70,7 @@ type Status struct {
 
 	FutureRows             int64     // rows too far in the future to advance the watermark
 	LatestFuture           time.Time // latest timestamp among FutureRows
-	RecentRead, RecentLate int64     // like Read and Late, but for the most recent rows only
+	RecentRead, RecentLate int64     // the same counts as the Read and Late fields, for recent rows only
 	Files                  int
 	WaitReason             string // why the loop is blocked, such as a full sink; "" if it is not
 	Operators              []OperatorState
@@ -89,8 +89,8 @@ type OperatorState struct {
 // maxReportedOperators bounds the size of a job listing and the number of metric samples.
 const maxReportedOperators = 32
 
-// reportedOperators returns the largest states, in their original order. Each description is short
-// and starts with the state's number, which makes it unique.
+// reportedOperators returns the largest operator states, in their original order. Each description
+// is short and starts with the state's number, so that the descriptions are unique.
 func (s Status) reportedOperators() []OperatorState {
 	list := make([]OperatorState, len(s.Operators))
 	for i, o := range s.Operators {

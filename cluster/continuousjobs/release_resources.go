@@ -19,9 +19,9 @@ import (
 type Connectors interface {
 	// CheckURL returns an error if the server's queries may not access a URL.
 	CheckURL(url string) error
-	// ReleaseResources removes what dropped jobs have created in other systems, such as replication
-	// slots. The jobExists function reports whether the job with the given directory still exists.
-	// Several servers may call it at the same time.
+	// ReleaseResources removes the resources that dropped jobs created in other systems, such as
+	// replication slots. The jobExists function reports whether the job with the given directory
+	// still exists. Several servers may call ReleaseResources at the same time.
 	ReleaseResources(ctx context.Context, store *sdfs.Store, jobExists func(folder string) (bool, error)) error
 	// CheckResources returns the problems with the resources of a job that is not running.
 	CheckResources(ctx context.Context, store *sdfs.Store, folder string) []Warning
@@ -63,7 +63,8 @@ func (s *Supervisor) requestRelease() {
 	}
 }
 
-// releaseResources calls Connectors.ReleaseResources after each request, until it succeeds.
+// releaseResources waits for a request and then calls Connectors.ReleaseResources, retrying until
+// the call succeeds.
 func (s *Supervisor) releaseResources() {
 	var retry <-chan time.Time
 	for failures := 0; ; {
@@ -78,7 +79,7 @@ func (s *Supervisor) releaseResources() {
 			failures = 0
 			continue
 		}
-		if failures > 0 { // a first failure is common while the dropped job is still stopping
+		if failures > 0 { // the first attempt often fails because the dropped job is still stopping
 			s.cfg.Logger.Warn("cannot clean up after a dropped continuous job; retrying", zap.Error(err))
 		}
 		retry, failures = time.After(backoff.Exponential(failures, time.Second, time.Minute)), failures+1
@@ -98,7 +99,7 @@ func (s *Supervisor) jobExists(folder string) (bool, error) {
 		return true, nil
 	}
 	now, stale := queryjobs.LatestState(s.ctx, s.cfg.Client, s.cfg.Log, s.cfg.Self.Node)
-	if stale != "" { // the job may be too new for this server's state
+	if stale != "" { // this server's copy of the state may not include the job yet
 		return false, errors.New(stale)
 	}
 	return has(now), nil

@@ -14,8 +14,8 @@ import (
 func RestoredFolder(name string) string { return "system/jobs/restored/" + name + "/" }
 
 // AdoptRestoredState moves a job's restored state into the job's directory, so that the first epoch
-// resumes from that state. The file named by the progress argument marks the state as complete.
-// That file is moved last, so that another call can finish the move after a crash.
+// resumes from that state. The progress argument names the file that marks the state as complete.
+// That file is moved last, so that a later call can finish the move after a crash.
 func AdoptRestoredState(ctx context.Context, job Job, progress string) error {
 	if _, err := job.Store.Stat(ctx, job.Folder+progress); !errors.Is(err, sdfs.ErrNotFound) {
 		return err // err is nil if the job has already run

@@ -5,19 +5,19 @@ import (
 	"time"
 )
 
-// rateWindow is the time constant of a job's rate.
+// rateWindow is the time constant of the moving average of a job's row rate.
 const rateWindow = 10 * time.Second
 
-// A rowRate is an exponentially weighted average of the rows that a loop reads per second. It
-// decays while the loop is idle and does not report.
+// A rowRate is an exponentially weighted average of the number of rows that a loop reads per
+// second. The average decays while an idle loop sends no reports.
 type rowRate struct {
 	perSecond float64
 	total     int64
 	at        time.Time
 }
 
-// record records the job's total number of rows. The first call only sets the baseline, because the
-// total includes the rows of earlier loops.
+// record updates the rate, given the job's total row count. The first call only sets the baseline,
+// because the total includes rows that earlier loops read.
 func (r *rowRate) record(total int64, now time.Time) {
 	if !r.at.IsZero() {
 		elapsed := max(now.Sub(r.at), time.Microsecond).Seconds()

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// The rate approaches a steady input rate however often the loop reports, and decays afterward.
+// The computed rate converges to a steady input rate regardless of how often the loop reports, and
+// decays after the input stops.
 func TestRowRate(t *testing.T) {
 	for _, step := range []time.Duration{50 * time.Millisecond, 30 * time.Second} {
 		var r rowRate

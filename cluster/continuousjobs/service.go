@@ -155,7 +155,8 @@ func (s *Service) admitJob(
 var errOldServers = errors.New("some servers do not support this kind of job yet")
 
 // unsupportedReason returns the reason why an entry of the given kind cannot be proposed yet, or ""
-// if it can. A server running an older version would stop on an entry that it cannot decode.
+// if the entry can be proposed. A server running an older version would stop on an entry that it
+// cannot decode.
 func (s *Service) unsupportedReason(ctx context.Context, kind state.Kind) string {
 	now := s.Supervisor.cfg.Log.State()
 	if kind == state.StreamCreate && now.HadContinuousJobs() {

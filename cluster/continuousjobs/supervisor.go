@@ -68,7 +68,7 @@ func Start(cfg Config) *Supervisor {
 }
 
 // handOverTimeout limits how long a stopping server waits for other servers to take over its jobs.
-// A leader running version 8c8329c or earlier reassigns them only after the server is down.
+// A leader running version 8c8329c or earlier reassigns the jobs only after the server is down.
 const handOverTimeout = 2 * time.Second
 
 // HandOver waits until the leader has reassigned this server's jobs. It does not wait if no other
@@ -222,7 +222,7 @@ type loop struct {
 	drainOnce sync.Once
 	done      chan struct{}
 
-	revoked bool // the job is no longer assigned to this server; s.mu guards this field and the next
+	revoked bool // set when the job is no longer assigned here; s.mu guards this field and the next
 	ended   bool
 
 	mu         sync.Mutex
@@ -269,8 +269,8 @@ func (l *loop) run() {
 }
 
 // removeLeftovers removes the files that the loop wrote after its job was dropped. Such files can
-// exist because a background merge of the job's state, unlike an epoch, can still commit after the
-// drop.
+// exist because a background merge of the job's state can still commit after the drop, although an
+// epoch cannot.
 func (l *loop) removeLeftovers(log *zap.Logger) {
 	cfg, ctx := l.s.cfg, l.s.ctx
 	if _, exists := cfg.Log.State().ContinuousJob(l.job.ID); exists || cfg.Store == nil {

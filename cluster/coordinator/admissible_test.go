@@ -11,8 +11,8 @@ import (
 )
 
 // TestAdmissible checks that an entry keeps its client's timestamp unless the timestamp is too far
-// ahead, and that an entry without a client gets the current time. The same applies to each part of
-// a batch.
+// ahead, and that an entry without a client ID gets the current time. The same rules apply to each
+// part of a batch.
 func TestAdmissible(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		now := time.Now().UnixMicro()

@@ -74,7 +74,7 @@ func storeSnapshot(t *testing.T, s Stores, index uint64) string {
 	return sink.ID()
 }
 
-// TestChangedEntry checks that the log is cut off just before a corrupt entry, unless a snapshot
+// TestChangedEntry checks that the log is truncated just before a corrupt entry, unless a snapshot
 // covers that entry.
 func TestChangedEntry(t *testing.T) {
 	for _, test := range []struct {

@@ -12,8 +12,8 @@ import (
 
 // ClockSlack is the maximum clock skew in microseconds. It limits how far a request's time may be
 // ahead of the leader's, and how far the leader's clock may differ from the majority of voters. The
-// limit is needed because the log's time never decreases, so a clock that is a year ahead would
-// expire all leases.
+// log's time never decreases, so without this limit a clock that is a year ahead would expire all
+// leases.
 const ClockSlack = 60 * 1e6
 
 // clockCheckInterval is how often the leader compares its clock with those of the other voters.
@@ -21,8 +21,8 @@ const clockCheckInterval = time.Minute
 
 // correctClock compares this node's clock with those of the other voters until a majority agrees
 // with this node or all voters have responded. If this node's clock is far from the time that a
-// majority agrees on, the cluster uses that time instead. If no majority agrees on a time, the
-// clock is left unchanged.
+// majority agrees on, the cluster uses the majority's time instead. If no majority agrees on a
+// time, the clock is left unchanged.
 func (c *Coordinator) correctClock() {
 	ctx, cancel := context.WithTimeout(c.ctx, c.cfg.Timing.Heartbeat)
 	defer cancel()
@@ -71,7 +71,7 @@ type clock struct {
 	correction time.Duration
 }
 
-// set resets the clock to the current time plus the given correction, and returns the previous
+// set resets the clock to the current time plus the given correction. It returns the previous
 // correction.
 func (c *clock) set(now time.Time, correction time.Duration) (previous time.Duration) {
 	c.mu.Lock()

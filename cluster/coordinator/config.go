@@ -22,10 +22,11 @@ type Config struct {
 	DownAfter  time.Duration // how long gossip must report a node as dead before it is marked down
 	EvictAfter time.Duration // how long a node must be down before it is evicted; 0 means never
 
-	// MetAddress returns a node's address if this node has seen an incarnation of that node that is
-	// newer than the one in the log. Otherwise it returns "". It must be safe for concurrent use.
+	// MetAddress returns the address at which this node last saw another node, if the incarnation
+	// seen there is newer than the one in the log. Otherwise it returns "". It must be safe for
+	// concurrent use.
 	MetAddress func(state.ID) string
-	// IsAlive reports whether this incarnation of a node is alive in gossip.
+	// IsAlive reports whether gossip considers the given incarnation of a node alive.
 	IsAlive func(id state.ID, incarnation uint64) bool
 	// IsReachable reports whether a voter appears reachable from this node. If nil, IsAlive is
 	// used.
@@ -55,8 +56,8 @@ type NodeStatus struct {
 // Timing holds the protocol's timeouts and intervals. Zero values select the defaults.
 type Timing struct {
 	// Heartbeat is how long a follower waits for the leader before starting an election. A leader
-	// steps down after half this time without a majority. With the default of 1s, a killed leader
-	// is replaced within 1.3 to 2.6 seconds.
+	// steps down if it cannot reach a majority for half of this time. With the default of 1s, a
+	// killed leader is replaced within 1.3 to 2.6 seconds.
 	Heartbeat time.Duration
 	// Write is the maximum duration of a log write. A slower write terminates the process, because
 	// Raft would otherwise keep leading with a dead disk. With the default of 4s, a new leader is

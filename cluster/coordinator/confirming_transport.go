@@ -18,12 +18,13 @@ import (
 type confirmingTransport struct {
 	*splitTransport
 
-	mu       sync.Mutex
-	term     uint64
-	accepted map[raft.ServerID]time.Time // start time of each node's latest accepted call in this term
+	mu   sync.Mutex
+	term uint64
+	// for each node, the start time of the latest call that it accepted in this term
+	accepted map[raft.ServerID]time.Time
 
-	// leads reports whether this node is the leader in the given term and replicates its log to
-	// node id.
+	// leads reports whether this node is the leader in the given term and replicates its log to the
+	// given node.
 	leads   func(term uint64, id raft.ServerID) bool
 	done    <-chan struct{}                 // closed when this node is stopping
 	delayed map[raft.ServerID]chan struct{} // for each node, a channel that is closed when the node responds
@@ -69,9 +70,10 @@ func isHeartbeat(args *raft.AppendEntriesRequest) bool {
 // peer.
 const delayCheckInterval = time.Second
 
-// waitForHeartbeatAnswer delays the error of a failed call until the node responds to a heartbeat.
-// Raft backs off for up to ten seconds after failed calls. A node that came back during the backoff
-// would receive no entries until the backoff ended, and its clients would have to wait.
+// waitForHeartbeatAnswer delays returning the error of a failed call until the node responds to a
+// heartbeat. Without this delay, Raft would back off for up to ten seconds after failed calls. A
+// node that came back during the backoff would receive no entries until the backoff ended, and its
+// clients would have to wait.
 func (t *confirmingTransport) waitForHeartbeatAnswer(id raft.ServerID, term uint64) {
 	if t.leads == nil {
 		return
@@ -91,7 +93,7 @@ func (t *confirmingTransport) waitForHeartbeatAnswer(id raft.ServerID, term uint
 }
 
 // sendsEntriesTo reports whether this node is the leader in the given term and replicates its log
-// to id.
+// to the given node.
 func (c *Coordinator) sendsEntriesTo(term uint64, id raft.ServerID) bool {
 	return c.started.Load() && c.raft.State() == raft.Leader && c.raft.CurrentTerm() == term &&
 		slices.ContainsFunc(c.servers(), func(s raft.Server) bool { return s.ID == id })

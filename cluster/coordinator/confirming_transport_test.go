@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// TestConfirm checks that a response confirms a read only if its call started after the read and in
-// the same term.
+// TestConfirm checks that a response confirms leadership for a read only if the call started after
+// the read began and belongs to the same term.
 func TestConfirm(t *testing.T) {
 	servers := []raft.Server{{ID: "me"}, {ID: "a"}, {ID: "b"}, {ID: "c"}, {ID: "d"}, {ID: "x", Suffrage: raft.Nonvoter}}
 	at := time.Now()

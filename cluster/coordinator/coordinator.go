@@ -28,8 +28,8 @@ type Coordinator struct {
 	machine    *stateMachine
 	watchdog   *diskWatchdog
 	clock      clock
-	diskFull   atomic.Bool // the disk reserve was released to make space for the log
-	canYield   atomic.Bool // another voter can take over as leader
+	diskFull   atomic.Bool // set when the disk reserve was released to make space for the log
+	canYield   atomic.Bool // whether another voter can take over as leader
 	started    atomic.Bool // whether the raft field has been set
 	opened     time.Time
 	lastAtOpen uint64 // last log index at startup
@@ -262,9 +262,9 @@ func (c *Coordinator) apply(ctx context.Context, data []byte) (state.Result, uin
 }
 
 // awaitInBackground waits for a Raft future in a goroutine. Some futures never complete once Raft
-// shuts down, such as those for entries that are waiting for the state machine. Futures have a
-// shutdown channel for this case, but Raft does not always set it, so this function sets it if it
-// is missing. Only the Error method reads that channel.
+// shuts down, for example if their entry is still waiting for the state machine. A future has a
+// shutdown channel for this case, but Raft does not always set it, so this function sets the
+// channel if needed. Only the future's Error method reads the channel.
 func (c *Coordinator) awaitInBackground(f raft.Future) <-chan error {
 	if v := reflect.ValueOf(f); v.Kind() == reflect.Pointer && v.Elem().Kind() == reflect.Struct {
 		if end := v.Elem().FieldByName("ShutdownCh"); end.CanSet() &&
@@ -323,7 +323,8 @@ func (c *Coordinator) IsDiskFull() bool { return c.diskFull.Load() }
 // IsLeader reports whether this node is the leader and is ready to serve requests.
 func (c *Coordinator) IsLeader() bool { return c.readyTerm.Load() != 0 }
 
-// Term returns the current term if this node is a ready leader, and 0 otherwise.
+// Term returns the current term if this node is the leader and is ready to serve requests.
+// Otherwise it returns 0.
 func (c *Coordinator) Term() uint64 { return c.readyTerm.Load() }
 
 // notLeaderError returns an error that names the leader or explains why there is none.
@@ -442,8 +443,9 @@ func (c *Coordinator) HadLeaderSinceStart() bool {
 // The leader sends ten heartbeats per second.
 const heartbeatSilence = 1500 * time.Millisecond
 
-// AnswersHeartbeats reports whether a node is responding to this leader's heartbeats, which detect
-// a dead node sooner than gossip does. It always returns true if this node is not the leader.
+// AnswersHeartbeats reports whether a node is responding to this leader's heartbeats. Heartbeats
+// detect a dead node sooner than gossip does. The method always returns true if this node is not
+// the leader.
 func (c *Coordinator) AnswersHeartbeats(id state.ID) bool {
 	term := c.readyTerm.Load()
 	if term == 0 || id == c.cfg.ID {

@@ -42,9 +42,9 @@ func (c *Coordinator) regainReserve() {
 	}
 }
 
-// markFullDisks records which voters have full disks. This matters only if this node's own disk is
-// full, so it does nothing otherwise. A voter's disk is assumed to be full unless the voter reports
-// that it is ready.
+// markFullDisks records which voters have full disks. It does nothing unless this node's own disk
+// is full, because only then is the information needed. A voter's disk is assumed to be full unless
+// the voter reports that it is ready.
 func (c *Coordinator) markFullDisks(v *supervise.View) {
 	v.Full = map[state.ID]bool{}
 	me, known := c.machine.current().Node(c.cfg.ID)

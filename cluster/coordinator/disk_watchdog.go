@@ -12,17 +12,17 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// diskWatchdog monitors each write of the log and the term. Raft 1.8 keeps leading with a hung disk
-// and retries failed writes, both of which have caused data loss in other systems. A write that
-// fails or takes too long therefore terminates the process: the watchdog calls fatal and blocks all
-// writers until releaseWriters is called.
+// diskWatchdog monitors each write of the log and the term. In Raft 1.8, a leader with a hung disk
+// stays the leader, and failed writes are retried. Both behaviors have caused data loss in other
+// systems. A write that fails or takes too long therefore terminates the process: the watchdog
+// calls the fatal callback and blocks all writers until releaseWriters is called.
 type diskWatchdog struct {
 	limit     time.Duration
 	fatal     func(error)
 	freeSpace func() bool
 
 	once     sync.Once
-	failed   chan struct{} // closed when fatal is called
+	failed   chan struct{} // closed when the fatal callback is called
 	released chan struct{} // closed by releaseWriters
 }
 
@@ -55,7 +55,7 @@ func (w *diskWatchdog) hasFailed() bool {
 // limitSteps is the number of intervals into which the time limit is divided.
 const limitSteps = 8
 
-// startTimer calls the expired callback once the time limit has passed, unless the returned stop
+// startTimer calls the given callback once the time limit has passed, unless the returned stop
 // function is called first. When a paused process resumes, all its timers fire at once, which would
 // look like a hung disk. The limit is therefore divided into short intervals, so that a pause
 // consumes only one of them.

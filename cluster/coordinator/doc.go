@@ -21,7 +21,7 @@
 // three or four servers, and five for five or more. The --voters flag sets an upper limit. (With
 // only three voters, a cluster of five could not survive every loss of two servers.) The leader
 // makes one change at a time and waits for it to commit. It promotes a server only when that
-// server's log is within 1,000 entries of its own. The rules, in order of priority, are:
+// server's log is within 1,000 entries of the leader's log. The rules, in order of priority, are:
 //
 //  1. Never demote a voter if the remaining live voters would not be a majority.
 //  2. A voter that is down keeps its vote until the oldest active non-voter has replaced it.
@@ -55,15 +55,15 @@
 //   - A paused leader finds stale responses in its sockets when it resumes, and VerifyLeader counts
 //     them. A read therefore waits for responses to calls that started after the read
 //     (cluster/coordinator/confirming_transport.go).
-//   - Raft keeps leading when its disk hangs or fails. If a write fails or takes more than 4 s per
-//     8 MB, the process prints the reason to standard error and exits with status 1
+//   - A Raft leader does not step down when its disk hangs or fails. If a write fails or takes more
+//     than 4 s per 8 MB, the process prints the reason to standard error and exits with status 1
 //     (cluster/coordinator/disk_watchdog.go).
 //   - Raft blocks on writes to the server's log file, which may be on the same disk. Log lines
 //     therefore go through a bounded queue that drops and counts any overflow
 //     (cluster/logging/queue.go).
 //   - A snapshot contains old addresses. The Raft configuration takes precedence until the node has
-//     applied the log that it started with, and servers without a leader exchange their addresses
-//     directly (cluster/node/known_addresses.go).
+//     applied all entries that were in its log at startup, and servers without a leader exchange
+//     their addresses directly (cluster/node/known_addresses.go).
 //   - Raft and bbolt trust the bytes that they read. Entries, votes and snapshot metadata therefore
 //     have checksums (cluster/coordinator/checked_log.go, checked_snapshots.go), and servers
 //     compare their states (state_checksums.go).
@@ -87,8 +87,8 @@
 //   - If the newest snapshot is damaged, the server starts from the previous snapshot and the log.
 //     If the log is incomplete, the server refuses to start and explains what to do.
 //   - If a damaged entry is covered by the newest snapshot, it is dropped along with all earlier
-//     entries. Otherwise, the server refuses to start. A sole voter can be recovered from the
-//     entries before the damage.
+//     entries. Otherwise, the server refuses to start. If the server is the only voter, it can be
+//     recovered from the entries before the damaged one.
 //   - When the disk is full, a 64 MB reserve is released so that entries that remove files can
 //     still commit. A leader transfers leadership to the oldest ready voter with free space. If
 //     there is none, it accepts only entries that remove data.

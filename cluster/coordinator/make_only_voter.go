@@ -13,8 +13,9 @@ import (
 )
 
 // MakeOnlyVoter rewrites a server's stores so that the given node is the only voter. It must be
-// called before a coordinator is opened on them. The change function receives the state after all
-// log entries, including possibly uncommitted ones, and returns the state to continue from.
+// called before a coordinator is opened on those stores. The change callback receives the state
+// that results from applying all log entries, even those that may be uncommitted. The callback
+// returns the state to continue from.
 //
 // An error or crash before the new snapshot is complete leaves the stores unchanged. After that
 // point, IsOnlyVoter reports true, and an interrupted MakeOnlyVoter must be called again.
@@ -64,8 +65,8 @@ func clearLog(stores Stores) error {
 }
 
 // nextIndexStore gives a new snapshot the index that follows the last log entry, since that is the
-// index of the changed state. This also makes the snapshot newer than any other, even one that
-// covers the entire log.
+// index of the changed state. This also makes the new snapshot newer than any existing snapshot,
+// even one that covers the entire log.
 type nextIndexStore struct{ raft.SnapshotStore }
 
 func (n nextIndexStore) Create(
@@ -75,7 +76,7 @@ func (n nextIndexStore) Create(
 }
 
 // logReplayer is a state machine that replays the contents of the stores and then applies the
-// change function.
+// change callback.
 type logReplayer struct {
 	state  *state.State
 	change func(*state.State) (*state.State, error)

@@ -2,7 +2,7 @@ package coordinator
 
 // NotifyFollowers makes the followers apply the latest change immediately, if this node is the
 // leader. Followers otherwise learn of a commit with the next entry or after up to 100ms (Raft's
-// CommitTimeout), so call it after changes that other nodes are waiting for. It does not block, and
+// CommitTimeout). Call it after a change that other nodes are waiting for. It does not block, and
 // appends at most one empty entry per change.
 func (c *Coordinator) NotifyFollowers() {
 	select {
@@ -19,8 +19,8 @@ func (c *Coordinator) runNotifier() {
 		case <-c.ctx.Done():
 			return
 		}
-		// It is not enough that the log has a later entry, because that entry may have been sent
-		// together with the change, before either was committed.
+		// A later entry in the log does not prove that the followers know about the commit. That
+		// entry may have been sent together with the change, before either was committed.
 		if changed := c.machine.current().Changed(); c.IsLeader() && changed != notified {
 			c.proposeEmpty("cannot notify followers of a change")
 			notified = changed

@@ -18,7 +18,7 @@ type refusals struct {
 	since map[state.ID]refusal
 }
 
-// refusal records the first and last time that a node refused a connection.
+// A refusal records the first and the last time that a node refused a connection.
 type refusal struct {
 	incarnation uint64
 	first, last time.Time

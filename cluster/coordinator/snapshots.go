@@ -16,15 +16,15 @@ import (
 
 // snapshotStore is a server's snapshot store. If the newest snapshot is damaged, the server starts
 // from the previous snapshot, if any, and the log. The log is therefore retained back to the
-// previous snapshot. If the log ends before the damaged snapshot, the server refuses to start,
-// because it would lose acknowledged entries.
+// previous snapshot. If the log ends before the index of the damaged snapshot, the server refuses
+// to start, because it would lose acknowledged entries.
 type snapshotStore struct {
 	raft.SnapshotStore
 	log raft.LogStore
 
 	mu      sync.Mutex
 	started bool
-	hidden  bool   // no snapshot was readable, so List returns none
+	hidden  bool   // set if no snapshot was readable; List then returns no snapshots
 	tried   uint64 // index of the newest snapshot that Raft tried to open
 	tries   int
 }
@@ -150,8 +150,8 @@ const (
 	snapshotCheckInterval = 2 * time.Second
 	snapshotRetryInterval = time.Minute
 	minSnapshotEntries    = 4096
-	// filesPerEntry is roughly the number of files that can be written to a snapshot in the time it
-	// takes to replay one entry.
+	// filesPerEntry is roughly the number of files that can be recorded in a snapshot in the time
+	// it takes to replay one log entry.
 	filesPerEntry = 16
 )
 

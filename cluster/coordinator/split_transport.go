@@ -13,9 +13,9 @@ import (
 // splitTransport sends through one Raft transport and receives through another.
 //
 // A transport pools idle connections per peer, each with a 256 KB buffer, and never drops the
-// connections to a peer that has left. The only way to drop them, CloseStreams, also closes
-// incoming connections, which would fail the next heartbeat or vote. On a send-only transport,
-// CloseStreams is harmless.
+// connections to a peer that has left. The only way to drop them is CloseStreams. That method also
+// closes incoming connections, which would make the next heartbeat or vote fail. On a send-only
+// transport, CloseStreams is harmless.
 type splitTransport struct {
 	*raft.NetworkTransport // the sending transport
 	receiver               *raft.NetworkTransport

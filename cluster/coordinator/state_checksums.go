@@ -21,7 +21,7 @@ type stateChecksums struct {
 	mu     sync.Mutex
 	recent []StateChecksum
 	next   *state.State  // the next state to be checksummed, or nil
-	wake   chan struct{} // signaled when the next field is set
+	wake   chan struct{} // signaled when the field named next is set
 }
 
 // request schedules a checksum of s, replacing any pending request.
@@ -91,8 +91,8 @@ func (c *Coordinator) hasUncheckedChanges() bool {
 	return len(recent) == 0 || recent[len(recent)-1].Index < c.machine.current().Changed()
 }
 
-// ReplaceState replaces a damaged state with a copy from another node, and takes a snapshot.
-// Entries that this node has applied since the copy was made are reapplied to the copy.
+// ReplaceState replaces a damaged state with a copy from another node, and takes a snapshot. If
+// this node has applied more entries since the copy was made, they are reapplied to the copy.
 func (c *Coordinator) ReplaceState(copied *state.State) error {
 	if err := c.machine.replace(copied, c.cfg.Stores.Log); err != nil {
 		return err

@@ -16,7 +16,7 @@ import (
 // it.
 type stateMachine struct {
 	watchdog *diskWatchdog
-	open     *atomic.Bool       // true once Raft is running, after which any snapshot to restore comes from the leader
+	open     *atomic.Bool       // true once Raft is running; snapshots restored after that come from the leader
 	onDue    func(*state.State) // called with each state whose checksum is due
 
 	applying sync.Mutex // held while computing the next state
@@ -127,8 +127,8 @@ func (m *stateMachine) Snapshot() (raft.FSMSnapshot, error) { return snapshot{m.
 func (m *stateMachine) Restore(r io.ReadCloser) error {
 	s, err := state.Restore(r)
 	if err != nil {
-		// If Raft is already running, it would refetch the snapshot forever. At startup, it falls
-		// back to the previous snapshot instead.
+		// If Raft is already running, it would respond to an error by fetching the snapshot again,
+		// forever. At startup, Raft falls back to the previous snapshot instead.
 		if m.open.Load() {
 			m.watchdog.fail(
 				fmt.Errorf("cannot read a coordinator snapshot; run the same rainsql version as the leader: %w", err))

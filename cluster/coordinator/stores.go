@@ -43,7 +43,7 @@ type Stores struct {
 const currentTerm = "CurrentTerm"
 
 // IsBlank reports whether the log has never existed or has been lost. It ignores snapshots, because
-// acknowledgments and votes that follow a snapshot are recorded only in the log.
+// only the log records the acknowledgments and votes that came after a snapshot.
 func (s Stores) IsBlank() (bool, error) {
 	term, err := s.Stable.GetUint64([]byte(currentTerm))
 	if errors.Is(err, raftboltdb.ErrKeyNotFound) {

@@ -68,8 +68,8 @@ func (c *Coordinator) runTerm() {
 	}
 }
 
-// advanceLogTime advances the log's time when the log is idle, so that leases expire and the state
-// is checksummed after its last change.
+// advanceLogTime advances the log's time when the log is idle, so that leases expire and a checksum
+// is computed for the latest state.
 func (c *Coordinator) advanceLogTime() {
 	s, now := c.machine.current(), c.clock.now()
 	if s.Files().NextLeaseEnd() > now && !(s.IsChecksumDue(now) && c.hasUncheckedChanges()) {
@@ -106,7 +106,7 @@ type deadSince struct {
 	since       time.Time
 }
 
-// leaderMemory is the state that a leader keeps for the duration of its term.
+// leaderMemory holds the information that a leader keeps for the duration of its term.
 type leaderMemory struct {
 	dead   map[state.ID]deadSince
 	failed map[state.ID]time.Time // time of the last failed step for each node
@@ -177,8 +177,8 @@ func (c *Coordinator) buildView(m leaderMemory) supervise.View {
 	return v
 }
 
-// maxEntriesBehind is how far a node may lag when it is promoted to voter. It cannot contribute to
-// a majority until it catches up.
+// maxEntriesBehind is how far a node's log may lag when the node is promoted to voter. The node
+// cannot contribute to a majority until it catches up.
 const maxEntriesBehind = 1000
 
 func (c *Coordinator) isTooFarBehind(step supervise.Step) bool {

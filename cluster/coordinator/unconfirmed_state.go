@@ -15,9 +15,9 @@ type unconfirmed struct {
 	s    *state.State
 }
 
-// Unconfirmed returns the state after all entries in this node's log, including possibly
-// uncommitted ones. It supports best-effort reads while there is no leader, when a restarted node
-// has applied only its last snapshot.
+// Unconfirmed returns the state that results from applying all entries in this node's log, even
+// those that may be uncommitted. It supports best-effort reads while there is no leader, because a
+// restarted node then has applied only its last snapshot.
 func (c *Coordinator) Unconfirmed() (*state.State, error) {
 	u, log := &c.unconfirmed, c.cfg.Stores.Log
 	u.mu.Lock()

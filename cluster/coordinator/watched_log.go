@@ -19,8 +19,8 @@ type watchedLog struct {
 // maxBatchBytes limits the total size of the entries in one RPC or disk write.
 const maxBatchBytes = 8 << 20
 
-// entriesWithinLimit returns the number of leading entries that fit in maxBatchBytes. The first
-// entry always counts as fitting.
+// entriesWithinLimit returns how many entries from the start of the list fit in maxBatchBytes. The
+// first entry always counts as fitting.
 func entriesWithinLimit(logs []*raft.Log) int {
 	size := 0
 	for i, l := range logs {
@@ -61,8 +61,8 @@ func (l watchedLog) GetLog(index uint64, log *raft.Log) error {
 // measured speed.
 const firstDeletion = 64
 
-// DeleteRange deletes entries at the start or the end of the log. It deletes the outermost entries
-// first, so that the remaining log never has a gap.
+// DeleteRange deletes entries at the start or the end of the log. It works inward from that end, so
+// that the remaining log never has a gap.
 func (l watchedLog) DeleteRange(first, last uint64) error {
 	end, err := l.LastIndex()
 	if err != nil {

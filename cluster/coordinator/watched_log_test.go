@@ -41,7 +41,7 @@ func (l slowLog) StoreLogs(logs []*raft.Log) error {
 }
 
 // TestPieces checks that an operation is split into batches if it would otherwise exceed the write
-// time limit on a healthy disk. A deletion must start with the outermost entries.
+// time limit on a healthy disk. A deletion must work inward from the start or the end of the log.
 func TestPieces(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dog := newWatchdog(4*time.Second, nil, func(err error) { t.Error(err) })

@@ -36,7 +36,7 @@ type groupAppender struct {
 
 // pendingAppend is an append in progress.
 type pendingAppend struct {
-	ctx  context.Context // the caller's context; if canceled, nobody awaits the result
+	ctx  context.Context // the caller's context; once it is canceled, nobody waits for the result
 	req  *api.AppendRequest
 	blk  namespace.Block
 	done chan appendResult // buffered, so sending never blocks
@@ -50,7 +50,8 @@ type appendResult struct {
 // parallelGroups is the number of groups that are written concurrently.
 const parallelGroups = 4
 
-// maxGroupBytes and maxNameBytes limit the size of a group's data and of its log entry.
+// maxGroupBytes and maxNameBytes limit the size of a group's data and the size of its log entry,
+// respectively.
 const (
 	maxGroupBytes = 4 << 20
 	maxNameBytes  = 512 << 10
@@ -139,8 +140,8 @@ func (a *groupAppender) storeGroup(batch []*pendingAppend) ([]*pendingAppend, er
 	return a.nameGroup(batch, head, holders)
 }
 
-// nameTries limits the number of attempts to commit a group of appends if the membership keeps
-// changing after the group was stored.
+// nameTries limits the number of attempts to commit a group of appends. Another attempt is needed
+// if the membership changed after the group was stored.
 const nameTries = 4
 
 // nameGroup proposes a group's log entry and responds to its appends. It returns the appends that

@@ -19,8 +19,8 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// answers is a fake cluster whose leader replies to successive batches with a scripted list of
-// responses, until the list runs out.
+// answers is a fake cluster. Its leader replies to each batch with the next response from a
+// scripted list, until the list runs out.
 type answers struct {
 	*leader
 	list  []*api.ProposeResponse
@@ -104,8 +104,8 @@ func TestAppender(t *testing.T) {
 					group[i] = &pendingAppend{ctx: t.Context(), req: req, done: make(chan appendResult, 1)}
 				}
 				a.queue.Put(group...)
-				// All responses are buffered after this; synctest reports a hung goroutine as a
-				// deadlock.
+				// After this call, all responses are buffered. If a goroutine hangs, synctest
+				// reports a deadlock.
 				synctest.Wait()
 				a.close()
 				for i, add := range group {

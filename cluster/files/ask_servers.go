@@ -71,8 +71,8 @@ func (s *Service) blocksClient(v *blocks.Placement, id state.ID) (api.BlocksClie
 	return api.NewBlocksClient(conn), nil
 }
 
-// nextPositions returns, for each of the given servers, its first position on the ring starting
-// from the given position. Servers that are not on the ring are omitted.
+// nextPositions walks the ring from the given position and returns the first position that it finds
+// for each of the given servers. Servers that are not on the ring are omitted.
 func nextPositions(r *ring.Ring, at uint64, of []state.ID) map[state.ID]uint64 {
 	next := map[state.ID]uint64{}
 	for i, first := range r.NodesFrom(at) {

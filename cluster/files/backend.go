@@ -49,7 +49,7 @@ type Backend struct {
 type unnamedBlock struct {
 	head    blocks.WriteHeader
 	holders []state.Holder
-	adopted bool // written by another store, which owns the lease
+	adopted bool // set if another store wrote the block and owns its lease
 }
 
 // ClientBlockBytes is the size of the blocks that a client writes. A client buffers two blocks in
@@ -180,15 +180,15 @@ func (b *Backend) Open(ctx context.Context, name string) (sdfs.Content, error) {
 }
 
 // reportCopyTime calls onStale if a response was served from a server's local copy of the log. The
-// at argument is the time of that copy in microseconds, or 0 for an up-to-date response.
+// argument named at is the time of that copy in microseconds, or 0 for an up-to-date response.
 func (b *Backend) reportCopyTime(at int64) {
 	if at != 0 && b.onStale != nil {
 		b.onStale(time.UnixMicro(at).UTC())
 	}
 }
 
-// OpenLastGeneration implements sdfs.Backend. It pins the log index of the file version that the
-// caller knows, so that blocks released since then are not deleted.
+// OpenLastGeneration implements sdfs.Backend. The caller already knows a version of the file. The
+// method pins the log index of that version, so that blocks released since then are not deleted.
 func (b *Backend) OpenLastGeneration(ctx context.Context, l sdfs.LastGeneration) (sdfs.Content, error) {
 	pin, request := b.pins.addPin(l.Version)
 	m, err := b.open(ctx, pin, &api.OpenRequest{Name: l.Name, Pin: request, Id: l.ID, Generation: l.Generation})
@@ -342,7 +342,9 @@ func (b *Backend) Propose(ctx context.Context, e namespace.Entry) error {
 	if ids := idsOf(blocksOf(e)); err == nil {
 		b.ReleaseNamed(ids)
 	} else {
-		b.Free(ids) // safe even if the entry is in flight: it is applied before the lease ends, or else rejected
+		// safe even if the entry is in flight, because it is rejected unless it is applied before
+		// the lease ends
+		b.Free(ids)
 	}
 	return err
 }
@@ -446,7 +448,8 @@ func idsOf(list []namespace.Block) []namespace.BlockID {
 	return ids
 }
 
-// holdersOf returns the leases under which the blocks were written, and the servers that hold them.
+// holdersOf returns the leases under which the blocks were written, and the servers that hold the
+// blocks.
 func (b *Backend) holdersOf(list []namespace.Block) (leases []uint64, holders state.BlockHolders, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -474,15 +477,15 @@ func (b *Backend) holdersOf(list []namespace.Block) (leases []uint64, holders st
 	return leases, holders, nil
 }
 
-// maxProposals limits the number of attempts to commit blocks if the membership keeps changing
-// after the blocks were stored.
+// maxProposals limits the number of attempts to commit blocks. Another attempt is needed if the
+// membership changed after the blocks were stored.
 const maxProposals = 8
 
 // ensureCopies replicates each block to enough servers, after a backoff that grows with the attempt
 // number.
 func (b *Backend) ensureCopies(ctx context.Context, list []namespace.Block, try int) error {
 	if try == maxProposals {
-		return errors.New("the cluster membership is changing too quickly")
+		return errors.New("the cluster membership is changing too quickly to complete the operation")
 	}
 	if backoff.Sleep(ctx, backoff.Exponential(try, 10*time.Millisecond, 2*time.Second)) != nil {
 		return ctx.Err()

@@ -30,8 +30,8 @@ const checkSilenceLimit = time.Minute
 
 // Check implements api.FilesServer.
 //
-// It processes the ring in one or more ranges. For each range, it collects the blocks that files
-// reference, asks all servers to read their replicas, and compares the results. A block that
+// The check processes the ring in one or more ranges. For each range, it collects the blocks that
+// files reference, asks all servers to read their replicas, and compares the results. A block that
 // appears under-replicated may have been deleted or moved in the meantime, so it is rechecked
 // against the latest state before it is reported.
 func (s *Service) Check(req *api.FilesCheckRequest, stream grpc.ServerStreamingServer[api.FilesCheckResponse]) error {
@@ -177,12 +177,12 @@ type ringRangeCheck struct {
 // namedBlock is a block and the file that references it.
 type namedBlock struct {
 	namespace.Block
-	file int // index into names
+	file int // index into the names slice
 }
 
 // damagedCopy is a damaged replica on one server.
 type damagedCopy struct {
-	block int // index into blocks
+	block int // index into the blocks slice
 	node  *state.Node
 	fault *api.Fault
 }
@@ -235,8 +235,9 @@ func (p *ringRangeCheck) fetchKnownDamages(ctx context.Context, n *state.Node) *
 	return &bad
 }
 
-// checkServer asks a server to read its replicas and report any that are damaged. The first
-// knownDamage damaged replicas are already known and are not reported.
+// checkServer asks a server to read its replicas and report any that are damaged. The knownDamage
+// argument is the number of damaged replicas that the server found earlier. Those replicas are not
+// reported.
 func (p *ringRangeCheck) checkServer(ctx context.Context, i int, n *state.Node, knownDamage *int64) error {
 	store, err := p.s.blocksClient(p.view, n.ID)
 	if err != nil {

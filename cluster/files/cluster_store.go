@@ -72,7 +72,7 @@ func (r *ClusterStore) Locate(ctx context.Context, name string) ([]*api.LocateRe
 	return list, err
 }
 
-// receiveAll calls handle for each message of a response stream.
+// receiveAll calls the handle function for each message of a response stream.
 func receiveAll[M any](stream grpc.ServerStreamingClient[M], err error, handle func(*M)) error {
 	for err == nil {
 		var m *M
@@ -192,7 +192,7 @@ func (b *Backend) appendLocal(ctx context.Context, node state.ID, path, name str
 		e.Blocks = append(e.Blocks, blk)
 		size += int64(blk.Length)
 	}
-	if len(parts) == 0 { // an empty file adds no data, but creates the destination if it is missing
+	if len(parts) == 0 { // an empty source file adds no data, but still creates a missing destination file
 		if _, err := b.Stat(ctx, name); !errors.Is(err, sdfs.ErrNotFound) {
 			return 0, err
 		}

@@ -22,8 +22,8 @@
 // others (sdfs/placement/readers.go). Unresponsive servers are skipped. A server that finds its
 // replica damaged quarantines it immediately and fetches a new one. If no server has an intact
 // replica, the error names the block and each server's response. If servers that may have a replica
-// do not respond, the error says so and the client keeps retrying. A server that has just started
-// or has no leader waits two seconds for its log before reporting a block as lost.
+// do not respond, the error reports this and the client keeps retrying. A server that has just
+// started or has no leader waits two seconds for its log before reporting a block as lost.
 //
 // OpenMany opens up to 4,096 files under one pin, and includes the contents of files of up to 64
 // KB. The last 128 replaced or removed file versions are retained

@@ -102,7 +102,7 @@ type filePosition struct {
 	off  int64
 }
 
-// findFiles returns the file and offset of each block in list, which must be sorted by ID.
+// findFiles returns the file and offset of each block in the list. The list must be sorted by ID.
 func findFiles(files *namespace.State, list []namespace.Block) []filePosition {
 	found := make([]filePosition, len(list))
 	for name, f := range files.Files("") {

@@ -20,7 +20,8 @@ import (
 const (
 	leaseTime  = 30 * time.Minute // lifetime after opening or renewal
 	leaseRenew = 10 * time.Minute // renewal interval
-	// Roughly how long one lease is used for new blocks, and how long an idle lease is kept.
+	// leaseRotation is roughly how long one lease is used for new blocks. It is also how long an
+	// idle lease is kept.
 	leaseRotation = time.Minute
 	leaseWait     = 10 * time.Second // timeout for opening a lease
 )
@@ -53,7 +54,7 @@ type lease struct {
 	since   time.Time
 	used    time.Time // when the lease was last acquired
 	renewed time.Time
-	users   int  // number of blocks or groups that may still be committed
+	users   int  // number of blocks or groups under this lease that may still be committed
 	expired bool // the lease is old or a write failed, so close it once it is unused
 }
 
@@ -153,8 +154,8 @@ func (l *leaseManager) release(id uint64) {
 	}
 }
 
-// releaseUnnamed is like release, but for a user whose blocks will never be committed. It marks the
-// lease as expired, so that the blocks are collected soon.
+// releaseUnnamed is like the release method, but is used when the caller's blocks will never be
+// committed. It marks the lease as expired, so that the blocks are collected soon.
 func (l *leaseManager) releaseUnnamed(id uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -271,7 +272,7 @@ func (l *leaseManager) closeLease(id uint64) {
 	}
 }
 
-// replaceCurrent replaces the current lease with a new one if it has expired.
+// replaceCurrent opens a new lease if the current lease has expired.
 func (l *leaseManager) replaceCurrent() {
 	select {
 	case l.opening <- struct{}{}:
@@ -321,7 +322,8 @@ func (l *leaseManager) openLeases() []uint64 {
 	return slices.Sorted(maps.Keys(l.open))
 }
 
-// retireIfIdle reports whether a lease is idle and, if so, prevents it from being acquired again.
+// retireIfIdle reports whether a lease is idle. An idle lease is retired, so that it cannot be
+// acquired again.
 func (l *leaseManager) retireIfIdle(id uint64) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

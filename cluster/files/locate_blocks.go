@@ -74,7 +74,7 @@ type blockLocator struct {
 	silent map[state.ID]bool // servers that did not respond and are not queried again
 }
 
-// locate returns the replicas of each block in list.
+// locate returns the replicas of each of the given blocks.
 func (l *blockLocator) locate(ctx context.Context, list []namespace.Block) []*api.LocateResponse {
 	if len(list) == 0 {
 		return nil

@@ -15,7 +15,7 @@ import (
 type manifest struct {
 	index    uint64
 	file     *namespace.File // nil if the file does not exist
-	copyTime int64           // for a stale read, the time of the log copy in microseconds; otherwise 0
+	copyTime int64           // for a stale read, the time of the server's copy of the log, in microseconds; otherwise 0
 }
 
 // blocksPerMessage is the maximum number of blocks in one message of a manifest. Each block takes
@@ -61,8 +61,8 @@ func decodeFile(f *api.File) *namespace.File {
 	}
 }
 
-// sendManifest streams a file's manifest to a client. It adds the file's metadata to the given
-// first message.
+// sendManifest streams a file's manifest to a client. The caller provides the first message, to
+// which sendManifest adds the file's metadata.
 func sendManifest(
 	stream grpc.ServerStreamingServer[api.OpenResponse], first *api.OpenResponse, name string, f *namespace.File,
 ) error {

@@ -17,9 +17,10 @@ const (
 	manifestAge = 30 * time.Second
 )
 
-// manifestCache caches the manifests of recently opened files. It does not return the manifest of a
-// file that changed between its last two opens, because the cached version is probably out of date
-// again and would fail validation. It is safe for concurrent use. A nil cache stores nothing.
+// manifestCache caches the manifests of recently opened files. If a file changed between the last
+// two times it was opened, the cache does not return its manifest. Such a manifest is probably out
+// of date again and would fail validation. It is safe for concurrent use. A nil cache stores
+// nothing.
 type manifestCache struct {
 	lru *lru.Cache[string, cachedManifest]
 }
@@ -27,7 +28,7 @@ type manifestCache struct {
 type cachedManifest struct {
 	file   *namespace.File // immutable
 	at     time.Time
-	stable bool // two consecutive opens returned this version
+	stable bool // set if two consecutive opens returned this version
 }
 
 func newManifestCache() *manifestCache {

@@ -101,9 +101,9 @@ func pathSteps(path string) []string {
 	return list
 }
 
-// openDir opens a subdirectory of the last directory in parents and appends it to that list. It
-// verifies that the opened directory is the one that info describes. The first element of parents
-// is the root.
+// openDir opens a subdirectory of the last directory in the parents list and appends it to the
+// list. It verifies that the opened directory matches the info argument. The list starts with the
+// root directory.
 func openDir(parents []*os.Root, info fs.FileInfo, name string) ([]*os.Root, error) {
 	var next *os.Root
 	var err error
@@ -132,8 +132,8 @@ func openDir(parents []*os.Root, info fs.FileInfo, name string) ([]*os.Root, err
 
 var errReplaced = errors.New("the file was replaced while it was being opened")
 
-// openChecked opens the named file in dir. It verifies that the file is world-readable and is the
-// one that info describes.
+// openChecked opens the named file in dir. It verifies that the file is world-readable and matches
+// the info argument.
 func openChecked(dir *os.Root, name string, info fs.FileInfo) (*os.File, error) {
 	switch {
 	case info.Mode()&othersRead == 0:

@@ -18,7 +18,7 @@ const (
 	pinRenew    = 20 * time.Second
 )
 
-// pinManager tracks open files and sends the leader the log index at which the oldest of them was
+// pinManager tracks open files. It sends the leader the log index at which the oldest open file was
 // opened. Blocks released after that index are not deleted while the file is open.
 type pinManager struct {
 	cl      *client.Client
@@ -48,8 +48,8 @@ func newPins(cl *client.Client) *pinManager {
 }
 
 // addPin records that a file is being opened, and returns the pin's ID and the request to send to
-// the leader. The at argument is the log index of an earlier version of the file, or 0 for the
-// current version.
+// the leader. The argument named at is the log index of an earlier version of the file, or 0 for
+// the current version.
 func (p *pinManager) addPin(at uint64) (uint64, *api.PinRequest) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -38,7 +38,7 @@ type RemovalHorizon struct {
 type sessionPin struct {
 	index uint64
 	count uint64 // sequence number of the session's latest request
-	ended bool   // the pin was released, and is kept only to detect stale requests
+	ended bool   // set if the pin was released; the record is kept only to detect stale requests
 	until time.Time
 }
 
@@ -56,7 +56,7 @@ func (h *RemovalHorizon) Pin(ctx context.Context, req *api.PinRequest) (uint64, 
 	if err != nil {
 		return 0, err
 	}
-	return s.Changed(), nil // followers are more likely to have applied this index than the log's last index
+	return s.Changed(), nil // followers are more likely to have applied this index than the last index in the log
 }
 
 func (h *RemovalHorizon) recordPin(req *api.PinRequest) {

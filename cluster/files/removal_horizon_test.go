@@ -44,7 +44,7 @@ func (l *leader) do(entries ...state.Entry) {
 	}
 }
 
-// names returns a log entry that creates a file with one block.
+// names builds a log entry that creates a file with one block.
 func names(file string, b namespace.Block) state.Entry {
 	return state.Entry{
 		Kind: state.Files, Held: state.BlockHolders{Nodes: []state.Holder{self}, Blocks: [][]int{{0}}},
@@ -168,8 +168,8 @@ func TestMayFree(t *testing.T) {
 			pin(1, 5, false)
 			l.term = 3
 		}, false},
-		// The leader is paused after a majority confirmed it. Meanwhile, the reader renews its pin
-		// with the next leader.
+		// The leader process is paused after a majority has confirmed its leadership. Meanwhile,
+		// the reader renews its pin with the next leader.
 		{"the server was stopped while it judged", func(l *leader, pin func(uint64, uint64, bool)) {
 			pin(1, 5, false)
 			l.confirmed = func() { time.Sleep(2 * PinDuration) }

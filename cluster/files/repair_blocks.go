@@ -65,7 +65,7 @@ func (p *ringRangeCheck) reportAndRepair(ctx context.Context) ([]*api.FileFault,
 	return faults, ctx.Err()
 }
 
-// damageStillNamed returns the damaged replicas of blocks that are still referenced by a file.
+// damageStillNamed returns the damaged replicas whose blocks are still referenced by a file.
 func (p *ringRangeCheck) damageStillNamed(ctx context.Context) ([]damagedCopy, error) {
 	if len(p.bad) == 0 {
 		return nil, nil
@@ -191,7 +191,8 @@ func (p *ringRangeCheck) countCopies(ctx context.Context, st *state.State, list 
 	})
 }
 
-// heldBy returns the blocks in list that a server has, or nil if the server does not respond.
+// heldBy returns the subset of the given blocks that a server has, or nil if the server does not
+// respond.
 func (p *ringRangeCheck) heldBy(
 	ctx context.Context, v *blocks.Placement, id state.ID, list []*weakBlock, read bool,
 ) []*weakBlock {

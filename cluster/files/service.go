@@ -56,7 +56,7 @@ type Service struct {
 }
 
 // NewService returns a server's file service. The service uses the given store to merge files for
-// clients. The backend argument must be that store's backend, and provides the leases for appends.
+// clients. The backend argument must be that store's backend. It provides the leases for appends.
 // The caller must call Close.
 func NewService(c Cluster, blockStore *blocks.ReplicatedStore, backend *Backend, store *sdfs.Store) *Service {
 	return &Service{
@@ -222,7 +222,7 @@ func (s *Service) Open(req *api.OpenRequest, stream grpc.ServerStreamingServer[a
 }
 
 // stateWithoutLeader returns the state according to this server's own log if there is no leader.
-// Otherwise, it returns the error passed as the noLeader argument.
+// Otherwise, it returns the noLeader error that the caller passed in.
 func (s *Service) stateWithoutLeader(noLeader error) (*state.State, error) {
 	st, err := s.cluster.StateWithoutLeader()
 	if st == nil && err == nil {

@@ -111,8 +111,8 @@ func readPair(disk vfs.FS, name string) (*tls.Certificate, error) {
 	return &pair, nil
 }
 
-// TrustOnly returns a bundle that contains only the CA certificates in the file at path. It is for
-// clients that authenticate with a token.
+// TrustOnly returns a bundle that contains only the CA certificates in the given file. Such a
+// bundle is used by clients that authenticate with a token.
 func TrustOnly(path string) (*Bundle, error) {
 	dir, name := filepath.Split(path)
 	list, err := readAuthorities(vfs.OS(dir), name)

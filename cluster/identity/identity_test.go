@@ -88,7 +88,7 @@ func TestHandshakes(t *testing.T) {
 	ours, theirs := newCA(t), newCA(t)
 	node, admin := load(t, ours, "n1"), load(t, ours, "admin")
 
-	// Issue a client certificate that would be valid for a server except for its URI.
+	// Issue a client certificate that differs from a valid server certificate only in its URI.
 	must(t, issue(ours, filepath.Join(ours, "mallory"), Peer{"mallory", Admin},
 		&x509.Certificate{
 			ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
@@ -144,8 +144,8 @@ func TestHandshakes(t *testing.T) {
 	}
 }
 
-// blind returns a client configuration that accepts any server, so that only the server can reject
-// the handshake.
+// blind returns a client configuration that accepts any server certificate, so that only the server
+// can reject the handshake.
 func (b *Bundle) blind() *tls.Config {
 	conf := b.ClientTLS()
 	conf.VerifyConnection = nil

@@ -117,7 +117,7 @@ func issue(caDir, outDir string, peer Peer, cert *x509.Certificate, now time.Tim
 
 // authority is the contents of the directory that 'rainsql cert ca' creates.
 type authority struct {
-	cert   *x509.Certificate   // the certificate that matches key
+	cert   *x509.Certificate   // the certificate that matches the key field
 	all    []*x509.Certificate // all CA certificates that nodes and clients trust
 	key    *ecdsa.PrivateKey
 	gossip []byte
@@ -153,8 +153,8 @@ func loadAuthority(dir string) (authority, error) {
 	return ca, nil
 }
 
-// explainMissingKey adds a hint to the error for a missing secret, which exists only in the CA's
-// own directory.
+// explainMissingKey adds a hint to the error for a missing secret. Such secrets exist only in the
+// CA's own directory.
 func explainMissingKey(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%w: certificates can be issued only from the directory that 'rainsql cert ca' created", err)

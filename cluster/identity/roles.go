@@ -56,7 +56,7 @@ func (p Peer) uri() *url.URL {
 	return &url.URL{Scheme: "rainsql", Host: "client", Path: "/" + p.Role.String() + "/" + p.Name}
 }
 
-// command returns the command that issues the peer's certificate.
+// command returns the shell command that issues the peer's certificate.
 func (p Peer) command() string {
 	if p.Role == Node {
 		return "rainsql cert node " + p.Name
@@ -88,7 +88,7 @@ func parsePeer(uris []*url.URL) (Peer, error) {
 	return p, nil
 }
 
-// CheckName returns an error unless a node or client name is safe to use in file names, listings
+// CheckName returns an error if a node or client name is not safe to use in file names, listings
 // and URIs.
 func CheckName(name string) error {
 	ok := len(name) > 0 && len(name) <= 64 && name[0] != '.' && name[0] != '-'

@@ -44,7 +44,7 @@ func sumHMAC(key []byte, text string) []byte {
 	return mac.Sum(nil)
 }
 
-// Encode returns the keys as a string that is bound to the token with the given hash.
+// Encode returns the keys as a string. The string is tied to the token that has the given hash.
 func (k ScramKeys) Encode(token [32]byte) string {
 	return base64.RawStdEncoding.EncodeToString(bytes.Join([][]byte{token[:saltBytes], k.Salt, k.StoredKey,
 		k.ServerKey}, nil))

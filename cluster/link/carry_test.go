@@ -118,7 +118,7 @@ func cpuTime(b *testing.B) time.Duration {
 }
 
 // BenchmarkCarry sends 1 MB batches of numbers to consumers in another process over TCP.
-// frame.BenchmarkLoopback measures the same transfer without links.
+// BenchmarkLoopback in package frame measures the same transfer without this package's links.
 func BenchmarkCarry(b *testing.B) {
 	for _, rows := range []int{1 << 15, 1 << 12, 1 << 8} {
 		b.Run(fmt.Sprintf("rows=%d", rows), func(b *testing.B) { benchCarry(b, rows) })

@@ -15,7 +15,7 @@ type creditSender struct {
 	wake  chan struct{} // signaled when there is something to send
 
 	mu   sync.Mutex
-	owed []owedMessages // indexed by pair
+	owed []owedMessages // messages that still have to be sent, indexed by producer-consumer pair
 	list []int          // pairs with pending messages
 }
 

@@ -20,10 +20,10 @@
 // A consumer grants credit for the messages that it has capacity for, and a producer never exceeds
 // its credit. The capacity is four batches, or eight per producer if the streams are kept separate.
 // A link therefore never buffers without bound, and a slow consumer delays only its own producers.
-// Batches from other servers have dedicated capacity that local tasks cannot use. A consumer's
-// Enough message travels back the same way as its credit.
+// Batches from other servers have dedicated capacity that local tasks cannot use. A consumer that
+// needs no more rows sends an Enough message, which travels back the same way as its credit.
 //
-// If rows are delivered in file order, an invalid row causes an error to be sent in place of the
-// rest of its split. The consumer fails when it reaches that error, unless a LIMIT is satisfied
-// first. If rows are not delivered in file order, the query fails immediately.
+// If rows are delivered in file order and a row is invalid, the producer sends an error in place of
+// the rest of that split. The consumer fails when it reaches that error, unless a LIMIT is
+// satisfied first. If rows are not delivered in file order, the query fails immediately.
 package link

@@ -96,8 +96,8 @@ func TestSlow(t *testing.T) {
 	}
 }
 
-// TestEnough checks that stopping a consumer unblocks the producer that is waiting for its credit,
-// without affecting other pairs.
+// TestEnough checks that stopping a consumer unblocks a producer that is waiting for that
+// consumer's credit, and does not affect other producer-consumer pairs.
 func TestEnough(t *testing.T) {
 	w := newWorld(t, dag.Edge{Kind: dag.Rebalance}, 2, 4, 2, types.INT)
 	p, q := w.processes[0], w.processes[1]
@@ -254,8 +254,8 @@ func TestLarge(t *testing.T) {
 	}
 }
 
-// TestSilent checks that when a part of a graph fails, it does not report its producers as done,
-// and that its links stay open until the part is closed.
+// TestSilent checks that a failed part of a graph does not report its producers as done, and that
+// the part's links stay open until the part is closed.
 func TestSilent(t *testing.T) {
 	w := newWorld(t, dag.Edge{Kind: dag.Gather}, 4, 1, 2, types.INT)
 	p, q := w.processes[1], w.processes[0]
@@ -298,8 +298,8 @@ func TestSilent(t *testing.T) {
 	}
 }
 
-// TestCancelled checks that both ends return when the consumers' part is canceled, and that the
-// sender sees Aborted rather than a broken link.
+// TestCancelled cancels the part of the graph that contains the consumers. It checks that both ends
+// of the link return, and that the sender sees Aborted rather than a broken link.
 func TestCancelled(t *testing.T) {
 	w := newWorld(t, dag.Edge{Kind: dag.Broadcast}, 4, 2, 2, types.INT)
 	p, q := w.processes[0], w.processes[1]
@@ -338,7 +338,7 @@ func TestCancelled(t *testing.T) {
 // TestStalled checks that a peer that never reads cannot keep a producer, or the producer's part of
 // the graph, from finishing.
 func TestStalled(t *testing.T) {
-	w := newWorld(t, dag.Edge{Kind: dag.Gather}, 1, 1, 1, types.INT) // the world is created only for its allocator
+	w := newWorld(t, dag.Edge{Kind: dag.Gather}, 1, 1, 1, types.INT) // the test world is needed only for its allocator
 	l := newListener()
 	s := grpc.NewServer(append(serverOptions(), grpc.UnknownServiceHandler(func(_ any, st grpc.ServerStream) error {
 		<-st.Context().Done()
@@ -391,8 +391,8 @@ func TestStalled(t *testing.T) {
 	}
 }
 
-// TestAllThere checks that once all messages have arrived, a link succeeds no matter how its stream
-// or its part of the graph ends.
+// TestAllThere checks that once all messages have arrived, a link reports success regardless of how
+// its stream or its part of the graph ends.
 func TestAllThere(t *testing.T) {
 	for _, end := range []string{"part", "stream"} {
 		w := newWorld(t, dag.Edge{Kind: dag.Rebalance}, 2, 2, 2, types.INT)

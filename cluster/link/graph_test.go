@@ -22,16 +22,16 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// parts returns a function that splits a graph into n parts and runs them connected only by links,
-// like a distributed attempt. Task i of a stage runs in part (base + i) % n, where base is the part
-// of the stage's first task.
+// parts returns a function that splits a graph into n parts and runs them. The parts communicate
+// only through links, as in a distributed attempt. Task i of a stage runs in part (base + i) % n,
+// where base is the part of the stage's first task.
 func parts(t testing.TB, n int) func(context.Context, *dag.Graph, *task.Runtime, *task.Stats) (*task.Report, error) {
 	return func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
 		return nil, attempt(ctx, t, g, rt, stats, n)
 	}
 }
 
-// cut holds a graph that has been split into parts.
+// A cut holds a graph that has been split into parts.
 type cut struct {
 	t       testing.TB
 	ctx     context.Context

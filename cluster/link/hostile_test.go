@@ -142,7 +142,7 @@ func TestHostileProducers(t *testing.T) {
 	}
 }
 
-// hostile opens a raw stream to process 1.
+// hostile opens a raw stream to process 1, for acting as a misbehaving peer.
 func hostile(t *testing.T, w *world, h Header) grpc.ClientStream {
 	t.Helper()
 	return opened(t, w, h.metadata()...)
@@ -311,7 +311,7 @@ func TestHostileConsumers(t *testing.T) {
 			"the receiver closed the link before everything was sent"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			// The world is created only for its allocator.
+			// The test world is needed only for its allocator.
 			w := newWorld(t, dag.Edge{Kind: dag.Gather}, 1, 1, 1, types.INT)
 			sentAll := make(chan struct{})
 			l := newListener()

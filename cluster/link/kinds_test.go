@@ -37,8 +37,8 @@ func TestKinds(t *testing.T) {
 		})
 }
 
-// end closes all links gracefully and checks that everything sent was received. If the some
-// argument is true, at least one frame must have been sent.
+// end closes all links gracefully and checks that everything sent was received. If the argument
+// named some is true, at least one frame must have been sent.
 func (w *world) end(some bool) {
 	w.t.Helper()
 	for _, p := range w.processes {

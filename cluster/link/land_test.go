@@ -48,7 +48,7 @@ func (k *keeper) RecvMsg(any) error {
 
 // TestForgotten checks that buffers held by gRPC are freed if the peer ended the stream, even if
 // the stream was later canceled locally. If the stream was ended locally, the buffers are kept
-// until gRPC releases them, because they may still be written.
+// until gRPC releases them, because gRPC may still write them to the socket.
 func TestForgotten(t *testing.T) {
 	for _, tc := range []struct {
 		err   error

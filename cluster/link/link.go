@@ -39,11 +39,11 @@ type Edge struct {
 	Credit    int              // see exchange.Credit; not needed by the consumers' end
 	Allocator memory.Allocator // allocates frames; preferably a recycle.Pool
 	Stats     *Stats           // may be nil
-	// SendsError is used by OpenSender. It reports whether an error in a split may be sent to the
-	// consumer as a string. If it is nil, errors are never sent.
+	// SendsError reports whether an error in a split may be sent to the consumer as a string. If
+	// the field is nil, errors are never sent. OpenSender uses this field.
 	SendsError func(error) bool
-	// Pairs lists all pairs of the link. OpenSender needs them in advance, since their messages may
-	// arrive before PairSender is called.
+	// Pairs lists all producer-consumer pairs of the link. OpenSender needs them in advance, since
+	// messages for a pair may arrive before PairSender is called.
 	Pairs []Pair
 }
 

@@ -13,7 +13,7 @@ import (
 const targetFrameBytes = 1 << 20
 
 // pairSender sends the messages of one producer-consumer pair. The producer's goroutine calls its
-// methods, while the Sender concurrently adds credit and closes the enough channel.
+// methods, while the Sender concurrently adds credit and closes the channel named enough.
 type pairSender struct {
 	out    *Sender
 	pair   Pair
@@ -30,7 +30,7 @@ func (w *pairSender) Send(ctx context.Context, m exchange.Message) (op.Flow, err
 		}
 		return w.send(ctx, frame.Message{Kind: frame.Error, Split: m.Split, Text: m.Err.Error()})
 	}
-	if m.Batch == nil { // this marks a split boundary, which consumers that gather by split need
+	if m.Batch == nil { // a message without a batch marks a split boundary, which is needed to gather rows by split
 		return w.send(ctx, frame.Message{Kind: frame.EndSplit, Split: m.Split})
 	}
 	defer m.Batch.Release()
@@ -54,8 +54,8 @@ func (w *pairSender) send(ctx context.Context, m frame.Message) (op.Flow, error)
 	return op.More, nil
 }
 
-// takeCredit waits for one credit. If it returns Enough, with or without an error, the caller must
-// not send anything.
+// takeCredit waits for one credit. If the result is Enough, the caller must not send anything,
+// whether or not there is also an error.
 func (w *pairSender) takeCredit(ctx context.Context) (op.Flow, error) {
 	if w.Stopped() {
 		return op.Enough, nil

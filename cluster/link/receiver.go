@@ -36,12 +36,12 @@ type inlet struct {
 }
 
 // Serve runs the consumers' end of a link. It passes messages to the inlets of the given part until
-// all producers are done. The pairs argument lists the edge's pairs from the sending node to this
-// node. Serve returns early if ctx, the part's context, is canceled. It returns an *Error if the
-// stream breaks or the peer violates the protocol.
+// all producers are done. The pairs argument lists the edge's producer-consumer pairs that connect
+// the sending node to this node. Serve returns early if ctx, the part's context, is canceled. It
+// returns an *Error if the stream breaks or the peer violates the protocol.
 //
-// The stream's handler must return the result of Serve. Until it does, a goroutine may stay blocked
-// on the stream, but that goroutine uses neither the part nor earlier messages.
+// The stream's handler must return the result of Serve. Until the handler returns, a goroutine may
+// stay blocked on the stream. That goroutine does not access the part or any earlier message.
 func Serve(ctx context.Context, stream grpc.ServerStream, h Header, e Edge, part Part, pairs []Pair) error {
 	dec, err := frame.NewDecoder(e.Allocator, e.Types)
 	if err != nil {
@@ -82,7 +82,7 @@ type receivedFrame struct {
 
 // receive delivers the messages of a stream on a channel until the stream ends or the done channel
 // is closed. A pending RecvMsg is interrupted only when the stream's handler returns, so the
-// goroutine must not hold any memory other than gRPC's own while it waits.
+// waiting goroutine must not hold any memory except gRPC's own buffers.
 func receive(stream grpc.ServerStream, done chan struct{}) <-chan receivedFrame {
 	arrivals := make(chan receivedFrame)
 	go func() {
@@ -141,8 +141,8 @@ func (s *receiver) handleFrame(dec *frame.Decoder, f *frame.Frame) error {
 	return s.handleMessage(m)
 }
 
-// endError returns the error to report when the part or the stream ends. It returns nil if all
-// producers are done.
+// endError returns the error to report when the stream or the local part of the graph ends. It
+// returns nil if all producers are done.
 func (s *receiver) endError(ctx context.Context, err error) error {
 	if s.open == 0 {
 		return nil
@@ -191,7 +191,7 @@ func (s *receiver) handleMessage(m frame.Message) error {
 	return nil
 }
 
-// partEndedError wraps the error that ended the local part.
+// partEndedError wraps the error that ended the local part of the graph.
 type partEndedError struct{ error }
 
 func (e partEndedError) Unwrap() error { return e.error }

@@ -24,13 +24,13 @@ type Sender struct {
 	edge       Edge
 	fail       func(error)
 	outer      context.Context // the context of the local part of the graph
-	ctx        context.Context // the link's context, derived from outer
+	ctx        context.Context // the link's context, derived from the outer field
 	cancelLink context.CancelCauseFunc
 
 	opened      chan struct{} // closed once the stream is open
 	stream      grpc.ClientStream
 	err         error // result of the run method; nil if everything was delivered
-	endedByPeer bool  // the peer or the connection ended the stream
+	endedByPeer bool  // set if the peer or the connection ended the stream
 
 	sending chan struct{} // semaphore that keeps frames in encoding order
 	enc     *frame.Encoder
@@ -53,9 +53,9 @@ type Sender struct {
 // The caller must call Close.
 //
 // The ctx argument is the context of the local part of the graph. Canceling it aborts the link,
-// which the peer sees as a broken connection, so a failing part must call MuteDone first. The fail
-// function is called at most once, when the link breaks, and must not block. Send returns the same
-// *Error.
+// which the peer sees as a broken connection. A failing part must therefore call MuteDone first.
+// The fail function is called at most once, when the link breaks, and must not block. Send returns
+// the same *Error.
 func OpenSender(
 	ctx context.Context, conn grpc.ClientConnInterface, to state.ID, h Header, e Edge, fail func(error),
 ) (*Sender, error) {
@@ -127,7 +127,7 @@ var (
 
 // endReason returns the reason why the stream ended, given the stream's own error.
 func (o *Sender) endReason(err error) error {
-	if o.ctx.Err() != nil { // the link was canceled locally, or the part has ended
+	if o.ctx.Err() != nil { // the link was canceled locally, or the local part of the graph has ended
 		return context.Cause(o.ctx)
 	}
 	if !errors.Is(err, io.EOF) {
@@ -268,9 +268,9 @@ func (o *Sender) markDone(pair Pair) {
 }
 
 // MuteDone stops the sender from reporting producers as finished. Otherwise, the peer could not
-// distinguish finished producers from failed ones. A failing part must call MuteDone before any of
-// its tasks close their outputs. The link stays open, so that the cause of the failure is reported
-// before the part's links break.
+// distinguish finished producers from failed ones. A failing part of the graph must call MuteDone
+// before any of its tasks close their outputs. The link stays open, so that the cause of the
+// failure is reported before the part's links break.
 func (o *Sender) MuteDone() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -341,8 +341,8 @@ func (o *Sender) Close() error {
 
 // waitForFrames waits for gRPC to release in-flight frames. If the peer or the connection ended the
 // stream, gRPC will neither release nor read the frames, so they can be freed here. If the stream
-// was canceled locally, the frames may still be queued for the socket. After a timeout, they are
-// left to the garbage collector, because reusing their memory could send unrelated data to the
+// was canceled locally, the frames may still be queued for the socket. After a timeout, such frames
+// are left to the garbage collector, because reusing their memory could send unrelated data to the
 // peer.
 func (o *Sender) waitForFrames() {
 	if !o.endedByPeer {

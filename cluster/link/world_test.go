@@ -53,7 +53,7 @@ type process struct {
 	listener *bufconn.Listener
 	server   *grpc.Server
 	conns    map[int]*grpc.ClientConn
-	wires    wires // the network connections that underlie conns
+	wires    wires // the network connections underneath the conns field
 	outs     map[int]*Sender
 	sent     Stats
 	received Stats
@@ -146,7 +146,7 @@ func (w *world) senders() []exchange.Sender {
 
 func (w *world) at(task int) int { return task % len(w.processes) }
 
-// pairs returns the pairs from one process to another.
+// pairs returns the producer-consumer pairs that connect one process to another.
 func (w *world) pairs(from state.ID, to int) (list []Pair) {
 	for i := range w.producers {
 		for k := range w.consumers {
@@ -251,8 +251,8 @@ func (w *world) close() {
 	freed(w.t, w.mem)
 }
 
-// freed checks that all memory has been released. It first waits for any goroutines that hold a
-// frame to notice that their stream has ended.
+// freed checks that all memory has been released. Some goroutines may still hold a frame, so it
+// first waits for them to notice that their stream has ended.
 func freed(t testing.TB, mem *memory.CheckedAllocator) {
 	t.Helper()
 	for wait := 0; mem.CurrentAlloc() > 0 && wait < 200; wait++ {

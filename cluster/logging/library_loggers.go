@@ -21,8 +21,8 @@ func NewRaftLogger(to *zap.Logger) hclog.Logger {
 
 type hclogSink struct{ to *zap.SugaredLogger }
 
-// Accept lowers the level of each message by one. The reason is that most Raft messages describe
-// routine protocol events, which the server also logs itself.
+// Accept lowers the level of each message by one, because most Raft messages describe routine
+// protocol events that the server also logs itself.
 func (s hclogSink) Accept(_ string, level hclog.Level, msg string, args ...any) {
 	switch level {
 	case hclog.Error:

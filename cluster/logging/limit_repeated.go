@@ -43,7 +43,8 @@ func (r *repeatLimiter) Check(e zapcore.Entry, to *zapcore.CheckedEntry) *zapcor
 // Write implements zapcore.Core.
 func (r *repeatLimiter) Write(e zapcore.Entry, fields []zapcore.Field) error {
 	write := func(more ...zapcore.Field) {
-		if to := r.Core.Check(e, nil); to != nil { // in a tee, only some cores may accept the entry
+		// if the core is a zapcore tee, only some of its cores may accept the entry
+		if to := r.Core.Check(e, nil); to != nil {
 			to.Write(slices.Concat(fields, more)...)
 		}
 	}
@@ -57,7 +58,7 @@ func (r *repeatLimiter) Write(e zapcore.Entry, fields []zapcore.Field) error {
 
 func isError(f zapcore.Field) bool { return f.Type == zapcore.ErrorType }
 
-// causeOf returns the part of a warning's fields that identifies its cause.
+// causeOf returns the part of a warning's fields that identifies the warning's cause.
 func causeOf(fields []zapcore.Field) string {
 	var text strings.Builder
 	for _, f := range fields {

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// These constants limit the queued lines and the time spent flushing them. In addition to the
-// queued lines, the writer goroutine may hold the same amount again.
+// These constants limit the amount of queued data and the time spent flushing it. The writer
+// goroutine may hold up to the same amount of data in addition to the queue.
 const (
 	maxLines  = 4096
 	maxBytes  = 4 << 20
@@ -33,8 +33,8 @@ type queue struct {
 	lines    [][]byte
 	size     int           // total size of the queued lines
 	lost     int           // number of lines dropped after the queued ones
-	in, out  uint64        // total number of lines accepted and processed, respectively
-	progress chan struct{} // closed when the out counter increases
+	in, out  uint64        // total number of lines accepted (in) and processed (out)
+	progress chan struct{} // closed when the counter named out increases
 	closed   bool
 
 	wake   chan struct{} // signaled when there is work
@@ -56,8 +56,8 @@ func newQueue(to io.Writer, notice func(lost int) []byte, end func() error) *que
 func (q *queue) Write(line []byte) (int, error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	// After a drop, keep dropping until the writer takes the queued lines, so that the notice
-	// appears exactly at the gap.
+	// After a line is dropped, keep dropping lines until the writer takes the queued ones, so that
+	// the notice appears exactly at the gap.
 	if q.closed || q.lost > 0 || len(q.lines) >= maxLines || q.size+len(line) > maxBytes {
 		q.lost++
 	} else {
@@ -145,8 +145,8 @@ func (q *queue) Sync() error {
 	return nil
 }
 
-// progressSince returns a channel to wait on, or nil if the given number of lines has been
-// processed.
+// progressSince returns a channel that signals further progress, or nil if the given number of
+// lines has already been processed.
 func (q *queue) progressSince(first uint64) <-chan struct{} {
 	q.mu.Lock()
 	defer q.mu.Unlock()

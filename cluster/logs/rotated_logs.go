@@ -26,8 +26,8 @@ type logFile struct {
 	open    func() (io.ReadCloser, error)
 }
 
-// A rotatedLog reads the live and rotated files of one log, oldest first. It returns entries in
-// time order, to the extent that its buffer allows reordering.
+// A rotatedLog reads the live and rotated files of one log, oldest first. It sorts the entries by
+// time, as far as the size of its buffer allows.
 type rotatedLog struct {
 	path  string // path of the live file
 	own   bool   // this is the server's own log
@@ -263,9 +263,9 @@ func (c *rotatedLog) close() {
 	c.in, c.text = nil, nil
 }
 
-// readLine reads a line and strips its line ending. Lines that exceed the reader's buffer are
-// assembled in the scratch buffer named long. It also returns the size of the line in the file and
-// the number of bytes that were truncated.
+// readLine reads a line and strips its line ending. It also returns the size of the line in the
+// file and the number of bytes that were truncated. A line that exceeds the reader's buffer is
+// assembled in the scratch buffer named long.
 func readLine(in *bufio.Reader, long *[]byte) (line []byte, size int64, omitted int, err error) {
 	*long = (*long)[:0]
 	for {

@@ -41,8 +41,9 @@ func OwnPattern(dir string) string { return filepath.Join(escapePattern(dir), "r
 // CheckPattern returns an error if p is not a valid glob.
 func CheckPattern(p string) error { return checkPatterns([]string{p}) }
 
-// FindFiles returns the sorted paths of the regular files that match patterns. If the selected
-// argument is not empty, a file's name or path must also match one of the globs in it.
+// FindFiles returns the sorted paths of the regular files that match the given patterns. If the
+// list named selected is not empty, a file's name or path must also match one of the globs in that
+// list.
 func FindFiles(patterns, selected []string) []string {
 	var found []string
 	for _, p := range patterns {
@@ -177,14 +178,14 @@ func (u *decompressedFile) Close() error {
 type lineGatherer struct {
 	file  string
 	send  func(*api.GrepResponse) error
-	plain bool // lines need no numbers or context markers
+	plain bool // set if lines are sent without line numbers or context markers
 
 	mu    sync.Mutex
 	text  []byte // plain output, which is sent before the entries in the lines field
 	lines []*api.LogLine
 	more  bool // the next line continues the previous line
 	bytes int
-	err   error // error returned by send
+	err   error // error returned by the send function
 }
 
 // A batch of lines is sent when it reaches batchBytes, or after batchTime.
@@ -222,7 +223,7 @@ func (b *lineGatherer) flush() {
 	}
 }
 
-// flushPeriodically sends pending lines every batchTime until its stop function is called.
+// flushPeriodically sends pending lines every batchTime until the returned stop function is called.
 func (b *lineGatherer) flushPeriodically(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var loop sync.WaitGroup

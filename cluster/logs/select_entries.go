@@ -62,9 +62,9 @@ type entrySelector struct {
 
 // findSkippable uses the prefilter to find the next entry that might be selected. The input must
 // consist of complete lines. The first result is the number of leading bytes that the caller can
-// skip. The second is the number of following bytes that must be passed to the add method, and the
-// third reports whether the last line in those bytes matches. Nothing is skipped while a selected
-// entry or its trailing context is being read.
+// skip. The second result is the number of bytes after those that must be passed to the add method.
+// The third result reports whether the last line in those bytes matches. Nothing is skipped while a
+// selected entry or its trailing context is being read.
 func (s *entrySelector) findSkippable(lines []byte) (out, in int, matches bool) {
 	if s.search == nil || s.afterLeft > 0 || s.matched || s.current != nil && s.current.selected {
 		return 0, 0, s.matched
@@ -96,8 +96,8 @@ func (s *entrySelector) findSkippable(lines []byte) (out, in int, matches bool) 
 	return from, to + 1 - from, matches
 }
 
-// add processes one line, without its line ending. The cut argument is the number of bytes that
-// were truncated from the line.
+// add processes one line, without its line ending. The argument named cut is the number of bytes
+// that were truncated from the line.
 func (s *entrySelector) add(line []byte, cut int) error {
 	if s.file == "" && (len(line) < 2 || line[0] != '{' || line[len(line)-1] != '}') {
 		return nil // partial line left by a server crash

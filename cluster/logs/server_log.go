@@ -53,7 +53,7 @@ func newLineFilter(req *api.OwnRequest) (*lineFilter, error) {
 }
 
 // matchLine returns the timestamp of a line and reports whether the line matches the filter. The
-// text must include the newline.
+// line must include its trailing newline.
 func (w *lineFilter) matchLine(text []byte) (time.Time, bool) {
 	var l struct {
 		Level zapcore.Level `json:"level"`

@@ -86,8 +86,8 @@ func (s *Service) Grep(req *api.GrepRequest, stream grpc.ServerStreamingServer[a
 }
 
 // selectNodes returns the servers to query, sorted by name. If any names are given, it returns only
-// the servers with those names. A removed server is included only if the argument named left is
-// true and no other server has taken its name.
+// the servers with those names. A server that has left the cluster is included only if the argument
+// named left is true and no other server has taken its name.
 func (s *Service) selectNodes(names []string, left bool) ([]*state.Node, error) {
 	var list, gone []*state.Node
 	for n := range s.State().Nodes() {

@@ -11,7 +11,7 @@ import (
 // clock may have been wrong, or the file may collect lines from many machines.
 type timeWindow struct {
 	since, until time.Time // inclusive bounds; zero means unbounded
-	near         time.Time // file modification time, used to infer a missing year
+	near         time.Time // the file's modification time, used to infer the year if a timestamp has none
 }
 
 // timeFromMicros converts a timestamp in a request to a time.Time. It returns the zero time for 0.
@@ -30,15 +30,15 @@ func (w timeWindow) contains(t time.Time) bool {
 	return !t.Before(w.since) && (w.until.IsZero() || !t.After(w.until))
 }
 
-// containsLine reports whether a line is within the window. The known result is false if the line
-// has no timestamp.
+// containsLine reports whether a line is within the time window. The result named known is false if
+// the line has no timestamp.
 func (w timeWindow) containsLine(line []byte) (in, known bool) {
 	t, ok := logline.Time(line, w.near)
 	return ok && w.contains(t), ok
 }
 
-// maxClockSkew is how far the timestamps in a file may be ahead of the local clock, because the
-// writer's clock is wrong or uses another time zone.
+// maxClockSkew is how far the timestamps in a file may be ahead of the local clock. The writer's
+// clock may be wrong or may use another time zone.
 const maxClockSkew = 24 * time.Hour
 
 // isTooOld reports whether a file was last written so long before the time window that there is no

@@ -118,7 +118,7 @@ type logTail struct {
 	own      bool // the files are the server's own log
 	follower *follow.Follower
 	wanted   func(path string) bool
-	before   []logFile // the files' contents from before tailing started
+	before   []logFile // the data that the files already contained when tailing started
 	readers  map[uint64]*entrySelector
 	failed   func(path string, err error) error
 }

@@ -8,8 +8,8 @@
 //
 // Gossip messages are labeled with the cluster's ID, so that two clusters on one network do not
 // mix. All servers of a cluster use the same --profile; cluster/members/timing_profile.go explains
-// the timings. A server that has never been seen counts as dead from the time that the leader first
-// missed it.
+// the timings. A server that has never been seen counts as dead from the time at which the leader
+// first noticed that it was missing.
 //
 // The table shows the median and worst time in seconds until a dead server is first noticed. It was
 // measured with 'make detection' in November 2026, on two cores with ten servers on loopback, five

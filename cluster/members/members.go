@@ -51,7 +51,7 @@ type member struct {
 
 type memberState struct {
 	alive bool
-	since time.Time // when the alive field last changed
+	since time.Time // when the field named alive last changed
 	stops bool      // the member has announced that it is stopping
 }
 

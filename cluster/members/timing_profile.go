@@ -19,7 +19,7 @@ import (
 //	SuspicionMult · max(1, log10 of the number of nodes) · ProbeInterval
 //
 // Without confirmation, this takes up to SuspicionMax times as long. If a node's own probes are
-// late, it concludes that it is slow itself and waits up to eight times as long. This is the
+// late, the node assumes that it is the slow one and waits up to eight times as long. This is the
 // Lifeguard extension of SWIM.
 type TimingProfile struct {
 	Name string

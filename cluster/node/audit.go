@@ -29,8 +29,8 @@ func (n *Node) auditAs(ctx context.Context, user, action string, fields ...zap.F
 // counted.
 const maxAuditedFiles = 1000
 
-// auditEntry writes the audit records for an applied entry. The before argument is the state just
-// before the entry was applied.
+// auditEntry writes the audit records for an applied entry. The argument named before is the state
+// just before the entry was applied.
 func (n *Node) auditEntry(ctx context.Context, before *state.State, e state.Entry) {
 	switch e.Kind {
 	case state.Files:

@@ -53,7 +53,7 @@ func (n *Node) authorize(ctx context.Context, call *tap.Info) (context.Context, 
 	}
 	required, known := leastRole(call.FullMethodName)
 	if !known {
-		// Later releases rely on this code to probe for new methods.
+		// Later releases rely on this status code to detect whether a server supports a new method.
 		return nil, status.Error(codes.Unimplemented, "no such method")
 	}
 	ctx = context.WithValue(ctx, callerKey{}, who)
@@ -118,8 +118,8 @@ func (n *Node) identifyCaller(ctx context.Context) (who identity.Peer, token *st
 	return who, token, nil
 }
 
-// findToken looks up a token, given either the token itself or a ticket for it. It returns the role
-// None if the token is unknown, and an error if the token is malformed.
+// findToken looks up a token, given either the token itself or a ticket for the token. It returns
+// the role None if the token is unknown, and an error if the token is malformed.
 func (n *Node) findToken(text string) (token state.Token, role identity.Role, err error) {
 	hash, isTicket := n.cfg.Certs.ReadTicket(text)
 	if !isTicket {

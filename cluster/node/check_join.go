@@ -47,7 +47,7 @@ func (n *Node) connectionAdvice(text string) string {
 // Intervals for checkJoinAddresses.
 const (
 	joinCheckInterval     = time.Second
-	slowJoinCheckInterval = 10 * time.Second // used once this node is in a cluster
+	slowJoinCheckInterval = 10 * time.Second // the interval once this node has joined a cluster
 	foundingTime          = 5 * time.Second  // time allowed for another node to bootstrap a cluster
 )
 

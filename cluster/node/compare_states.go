@@ -23,8 +23,8 @@ import (
 // are still in use. To detect this, each server compares the checksum of its state with those of
 // other servers, about once a minute while the state is changing.
 
-// compareInterval is how often a node checks for a new state checksum. A checksum is compared one
-// interval later, by which time the other nodes have reached the same entry.
+// compareInterval is how often a node checks for a new state checksum. The node compares the
+// checksum one interval later, by which time the other nodes have applied the same entry.
 const compareInterval = 5 * time.Second
 
 // errStateDiffers is returned to clients while a node is replacing its copy of the state.
@@ -74,8 +74,8 @@ func (n *Node) someOtherNodes(most int) (list []*state.Node) {
 	return list[:min(len(list), most)]
 }
 
-// agreesOnState reports whether none of the given nodes has a different checksum than this node for
-// the same log entry.
+// agreesOnState reports whether the given nodes agree with this node. It returns false if any of
+// them has a different state checksum for the same log entry.
 func (n *Node) agreesOnState(own coordinator.StateChecksum, nodes []*state.Node) bool {
 	for sum := range n.checksumsAt(own.Index, nodes) {
 		if sum != own.Sum {
@@ -118,8 +118,8 @@ func (n *Node) checksumsAt(index uint64, nodes []*state.Node) map[uint64][]*stat
 }
 
 // resolveDifference compares checksums with all nodes, and replaces the local state if a majority
-// agrees on a different one. If the majority agrees with this node, the damaged node will detect
-// the difference itself.
+// agrees on a different checksum. If the majority agrees with this node, the damaged node will
+// detect the difference itself.
 func (n *Node) resolveDifference(own coordinator.StateChecksum) error {
 	having := n.checksumsAt(own.Index, n.someOtherNodes(maxAddresses))
 	total := 1

@@ -116,8 +116,8 @@ type Config struct {
 	// StreamFiles returns the files that a continuous job's query refers to. If it is nil, nothing
 	// prevents two jobs from writing to the same file.
 	StreamFiles func(text string, params map[string]string) continuousjobs.JobFiles
-	// StreamConnectors lets the node check and clean up the other systems that jobs use. It may be
-	// nil.
+	// StreamConnectors lets the node check and clean up the resources that jobs use in external
+	// systems. It may be nil.
 	StreamConnectors continuousjobs.Connectors
 	// ServeClients takes over the HTTPListen listener once the node can run queries. It returns a
 	// handler for the requests that the node does not serve itself, and a listener that yields the
@@ -148,8 +148,8 @@ type Config struct {
 
 	// Logger receives the node's log messages. By default they are discarded.
 	Logger *zap.Logger
-	// Audit receives the audit records of what clients removed, replaced or granted. The default is
-	// Logger.
+	// Audit receives the audit records, which show what clients have removed, replaced or granted.
+	// The default is the Logger field.
 	Audit *zap.Logger
 	// LogLevel is the minimum level of Logger. The node adjusts it to follow the cluster setting
 	// log_level. If it is nil, the level is fixed.

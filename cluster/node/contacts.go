@@ -81,7 +81,7 @@ func (n *Node) contactAddresses() []string {
 const contactInterval = 5 * time.Second
 
 // maintainContact reconnects gossip to missing cluster members. It also detects when this node has
-// been evicted but has not received the log entry that says so.
+// been evicted but has not received the log entry for the eviction.
 func (n *Node) maintainContact() {
 	for {
 		select {
@@ -107,7 +107,7 @@ func (n *Node) maintainContact() {
 		if n.coord.Info().Leader.IsZero() {
 			n.exchangeAddresses()
 			n.checkOwnMembership(n.contactAddresses())
-		} else if len(gone) > 0 { // a missing node may have been recovered as a new cluster
+		} else if len(gone) > 0 { // a missing node may have used recovery to form a new cluster
 			n.checkOwnMembership(gone[rand.N(len(gone)):][:1])
 		}
 	}

@@ -34,8 +34,8 @@ func (n *Node) watchDiskSpace() {
 			lastWarning = ""
 			continue
 		}
-		// A report that space is available always follows an earlier entry that reported the disk
-		// as full. In that case, all nodes already support this kind of entry.
+		// This node reports free space only after an earlier entry has reported the disk as full.
+		// In that case, all nodes are already known to support this kind of entry.
 		err := n.proposeNewKind(s, state.Entry{
 			Kind: state.Room, Node: n.self.id, Incarnation: n.self.incarnation, Full: full != nil,
 		}, full == nil)

@@ -16,8 +16,8 @@
 //   - Small batches are not coalesced before they are sent over a link, and dictionaries in links
 //     do not count toward the query's memory.
 //   - A job keeps its slots while its client is reading slowly.
-//   - If several servers write a file with TEE, scans that feed only a LIMIT run to completion even
-//     after the LIMIT has enough rows.
+//   - If several servers write a file with TEE, a scan that feeds only a LIMIT still runs to
+//     completion after the LIMIT has enough rows.
 //
 // # Identity
 //
@@ -39,7 +39,8 @@
 //  1. The server stops reporting itself as ready and announces the shutdown through gossip. It gets
 //     no new tasks, and its continuous jobs move to other servers.
 //  2. The server rejects new queries and query parts. Queries in progress are allowed to finish.
-//     Any that do not finish are retried through other servers, as if this one had failed.
+//     Queries that do not finish in time are retried through other servers, as if this server had
+//     failed.
 //  3. The server closes the file store, transfers leadership to another voter, finishes other
 //     requests, and then stops gossip, the services and Raft. Finally it closes its files and
 //     releases the lock.

@@ -31,12 +31,12 @@ type fileStore struct {
 	pins    *files.RemovalHorizon // tracks readers' pins while this node is the leader
 	client  *client.Client        // connects to the cluster through this node
 	files   *sdfs.Store
-	backend *files.Backend // the backend that underlies files
+	backend *files.Backend // the backend underneath the files field
 	upkeep  *upkeep.Upkeep
 
 	full atomic.Pointer[error] // why the disk rejects new blocks, as of the last check
 
-	started atomic.Pointer[upkeep.Upkeep] // same as upkeep, but safe to read during startup
+	started atomic.Pointer[upkeep.Upkeep] // same as the upkeep field, but safe to read during startup
 }
 
 // wakeUpkeep triggers an upkeep pass after a replica is found to be damaged or missing. It does
@@ -51,7 +51,8 @@ func (n *Node) selfAsHolder() state.Holder {
 	return state.Holder{Node: n.self.id, Incarnation: n.self.incarnation}
 }
 
-// openBlocks opens the block store. Nothing may be written to it until the coordinator is open.
+// openBlocks opens the block store. Nothing may be written to the store until the coordinator is
+// open.
 func (n *Node) openBlocks() (err error) {
 	s := &n.store
 	s.local, err = blocks.OpenLocal(n.ctx, blocks.LocalConfig{
@@ -239,7 +240,7 @@ func (c storeCluster) Pin(ctx context.Context, req *api.PinRequest) (*api.PinRes
 	n := c.n
 	index, err := n.store.pins.Pin(ctx, req)
 	if err == nil && req.GetForwarded() {
-		n.coord.NotifyFollowers() // the forwarding node is waiting for this index
+		n.coord.NotifyFollowers() // the node that forwarded the request is waiting to apply this index
 	}
 	var elsewhere *coordinator.NotLeaderError
 	if !errors.As(err, &elsewhere) || elsewhere.Addr == "" || req.GetForwarded() {

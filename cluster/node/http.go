@@ -66,7 +66,8 @@ func (n *Node) GRPCMethods() (names []string) {
 func (n *Node) guard(route httpRoute) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.ContentLength != 0 {
-			w.Header().Set("Connection", "close") // otherwise net/http reads the body before responding
+			// without this header, net/http would read the request body before responding
+			w.Header().Set("Connection", "close")
 		}
 		token := httpauth.Token(r)
 		who, _ := n.Caller(token)

@@ -53,8 +53,8 @@ func (m *addressBook) all() map[state.ID]nodeAddress {
 	return maps.Clone(m.addresses)
 }
 
-// latestAddress returns a node's address from the address book, provided that it belongs to a later
-// incarnation than the one in the Raft log. Otherwise it returns "".
+// latestAddress returns a node's address from the address book, provided that the address belongs
+// to a later incarnation than the one in the Raft log. Otherwise it returns "".
 func (n *Node) latestAddress(id state.ID) string {
 	n.addresses.mu.Lock()
 	m, met := n.addresses.addresses[id]
@@ -72,8 +72,8 @@ func (n *Node) latestAddress(id state.ID) string {
 const exchangeTimeout = 2 * time.Second
 
 // exchangeAddresses sends this node's address to its contacts, and learns their addresses along
-// with any others that they know. Because nodes pass on what they learn, a few rounds reach every
-// node of a large cluster.
+// with all other addresses that they know. Because nodes pass on what they learn, a few rounds
+// reach every node of a large cluster.
 func (n *Node) exchangeAddresses() {
 	ctx, cancel := context.WithTimeout(n.ctx, exchangeTimeout)
 	defer cancel()
@@ -123,10 +123,10 @@ func (n *Node) recordAddresses(list []*api.Meeting) {
 	}
 }
 
-// isCredible reports whether a reported address should be recorded. The node must be a member or,
-// if the local state does not know it, part of the Raft configuration. A member's incarnation must
-// also be at most a million ahead of the known one. These checks keep bogus reports from exhausting
-// memory or staying in the address book indefinitely.
+// isCredible reports whether a reported address should be recorded. The node must be a member, or
+// it must be in the Raft configuration if the local state does not list it. A member's reported
+// incarnation must also exceed its known incarnation by at most a million. These checks keep bogus
+// reports from exhausting memory or staying in the address book indefinitely.
 func (n *Node) isCredible(id state.ID, incarnation uint64) bool {
 	if node, known := n.coord.State().Node(id); known {
 		return node.Status != state.Evicted && incarnation <= node.Incarnation+1_000_000

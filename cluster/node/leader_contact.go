@@ -17,11 +17,12 @@ const (
 	cutOffAfter          = 3 * time.Second        // time without contact after which the node considers itself cut off
 )
 
-// errCutOff cancels operations that are waiting for the cluster when this node is cut off.
+// errCutOff is the error that cancels operations waiting for the cluster when this node is cut off
+// from the cluster.
 var errCutOff = errors.New("this server has lost contact with the cluster")
 
-// leaderContact tracks whether a node is in contact with the cluster. Operations that depend on the
-// cluster wait on its context. Use newLeaderContact to create one.
+// leaderContact tracks whether a node is in contact with the cluster. It provides the context for
+// operations that depend on the cluster. Use newLeaderContact to create one.
 type leaderContact struct {
 	hasLeader func() bool // reports whether the node is hearing from a leader
 
@@ -33,8 +34,8 @@ type leaderContact struct {
 	ledSince time.Time
 }
 
-// recordLeader updates ledSince, given how long the node has been without a leader and whether it
-// has had one since startup.
+// recordLeader updates ledSince. Its arguments specify how long the node has been without a leader
+// and whether the node has had a leader since startup.
 func (c *leaderContact) recordLeader(without time.Duration, hadOne bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -109,7 +109,7 @@ func (q *clusterInquiry) askOne(ctx context.Context, addr string) {
 		return
 	}
 	if _, err := api.NewNodeClient(conn).Meet(ctx, &api.MeetRequest{Cluster: q.cluster[:]}); err != nil {
-		return // rely on Meet to check the cluster ID, which Status may not report without a leader
+		return // rely on Meet to check the cluster ID, because Status may omit the ID if there is no leader
 	}
 	if s, err := api.NewNodeClient(conn).Status(ctx, &api.StatusRequest{}); err == nil {
 		q.mu.Lock()

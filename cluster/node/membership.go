@@ -136,7 +136,7 @@ type joinProgress struct {
 	leads       bool
 	incarnation uint64 // this node's incarnation in the Raft log; 0 if absent
 	status      state.NodeStatus
-	ownsBlocks  bool // the node owns blocks or is ready to own them
+	ownsBlocks  bool // whether the node owns blocks or is ready to own them
 }
 
 func (n *Node) joinProgress() joinProgress {
@@ -246,7 +246,7 @@ func (n *Node) requestJoin(ctx context.Context) error {
 			if errors.As(err, &refusal) && !errors.Is(err, state.ErrCluster) {
 				return err
 			}
-			if refusal != nil { // check whether the other cluster was recovered from this node's cluster
+			if refusal != nil { // check whether the other cluster was formed by recovery from this node's cluster
 				n.checkOwnMembership([]string{addr})
 			}
 			last = fmt.Errorf("%s: %s", addr, n.connectionAdvice(status.Convert(err).Message()))
@@ -286,8 +286,8 @@ func (n *Node) acceptJoin(resp *api.JoinResponse) error {
 	return errWaitingForLog
 }
 
-// enterCluster records that the node is a member of the cluster, if it is not one already, and
-// starts gossip. If the peers argument is empty, saveMembers saves the peers later.
+// enterCluster records that the node is a member of the cluster, unless that is already recorded,
+// and starts gossip. If the peers argument is empty, saveMembers saves the peers later.
 func (n *Node) enterCluster(cluster state.ID, peers []peer) error {
 	n.mu.Lock()
 	fresh := n.self.cluster.IsZero()
@@ -371,8 +371,8 @@ func (n *Node) followLog() {
 	}
 }
 
-// recordLogged persists the fact that the Raft log has entries, so that the node cannot later
-// restart with an empty log.
+// recordLogged persists the fact that the Raft log has entries. This prevents the node from
+// restarting with an empty log later.
 func (n *Node) recordLogged() error {
 	n.mu.Lock()
 	noted := n.self.logged
@@ -407,7 +407,7 @@ func (n *Node) endAfterLeaving(incarnation uint64) {
 }
 
 // reconnectToRestarted resets the reconnect backoff for nodes that started or restarted between the
-// two states. During a backoff, calls fail with the last dial error, so queries would blame a
+// two given states. During a backoff, calls fail with the last dial error, so queries would blame a
 // healthy node and waste an attempt.
 func (n *Node) reconnectToRestarted(before, after *state.State) {
 	if after.SameMembers(before) {

@@ -128,7 +128,7 @@ func (n *Node) addJobMetrics(p *exposition.Page, s *state.State) {
 		jobs = append(jobs, exposition.Sample{Label: status.String(), Value: float64(count[status])})
 	}
 	p.Gauges("rainsql_jobs",
-		"Number of jobs by status. Counts writing jobs from all nodes and read-only jobs submitted to this node, "+
+		"Number of jobs by status. Counts jobs that write, from all nodes, and read-only jobs submitted to this node, "+
 			"including the last 1,000 finished jobs of each kind. Excludes epochs of continuous jobs.", "status", jobs)
 	p.Gauge("rainsql_slots", "Total query slots on all active nodes.", float64(total))
 	p.Gauge("rainsql_slots_used", "Slots held by the jobs counted in rainsql_jobs. Excludes epochs of continuous jobs.",

@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// missingName is the name of a file in the data directory. The file lists the stored files that a
-// recovery left incomplete.
+// missingName is the name of a file in the data directory. That file lists the files in the store
+// that are incomplete after a recovery.
 const missingName = "missing-files.csv"
 
 // writeMissingFiles lists the files for which this server is missing blocks. It runs once after a

@@ -52,14 +52,14 @@ type Node struct {
 	mu        sync.Mutex
 	self      nodeIdentity
 	members   *members.Members              // nil until the cluster is known
-	transport memberlist.NodeAwareTransport // owned by members once gossip starts
+	transport memberlist.NodeAwareTransport // owned by the members field once gossip starts
 	draining  bool
 	endDrain  context.CancelFunc // cuts short a drain that is in progress
 
 	addresses addressBook
 	versions  programVersions
 
-	stateDiffers atomic.Bool // the local state is damaged and is being replaced
+	stateDiffers atomic.Bool // set while a damaged local state is being replaced
 
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -219,7 +219,7 @@ func (n *Node) startListening() error {
 	if err := n.self.checkLog(n.cfg.FS, stores); err != nil { // must happen before Raft starts and can vote
 		return errors.Join(err, stores.Close())
 	}
-	if err := n.openBlocks(); err != nil { // can be slow, so do it before the node can become the leader
+	if err := n.openBlocks(); err != nil { // this can be slow, so do it before the node can become the leader
 		return errors.Join(err, stores.Close())
 	}
 	n.coord, err = coordinator.Open(coordinator.Config{
@@ -415,7 +415,7 @@ func (n *Node) Stop(ctx context.Context) error {
 		return n.err
 	}
 	defer context.AfterFunc(ctx, func() {
-		n.queries.gateway.ReleaseJobs() // do this first, or closed streams would look like lost clients
+		n.queries.gateway.ReleaseJobs() // do this first; otherwise, closed streams would look like disconnected clients
 		n.server.Stop()
 	})()
 	n.drain(ctx)

@@ -36,11 +36,12 @@ type identityFile struct {
 	Founder     bool   `json:"founder,omitempty"` // the node bootstrapped the cluster
 	Logged      bool   `json:"logged,omitempty"`  // the Raft log has had at least one entry
 
-	// Mistaken lists the clusters that were created by recovering from this cluster while it still
-	// had a quorum.
+	// Mistaken lists the clusters that were created by mistake, by running a recovery on a server
+	// of this cluster while the cluster still had a quorum.
 	Mistaken []string `json:"mistaken_recoveries,omitempty"`
 
-	Checksum string `json:"checksum,omitempty"` // covers the other fields; empty in files from earlier versions
+	// checksum of the other fields; empty in files written by earlier versions
+	Checksum string `json:"checksum,omitempty"`
 }
 
 // checksum returns the checksum of the other fields.
@@ -51,7 +52,8 @@ func (f identityFile) checksum() string {
 }
 
 // readIdentity reads the identity stored in a data directory. If node.json is damaged, it reads the
-// copy instead and increments the incarnation, because the copy may be from the previous start.
+// backup copy instead and increments the incarnation, because the copy may date from the previous
+// startup.
 func readIdentity(disk vfs.FS) (f identityFile, found bool, err error) {
 	if f, found, err = readIdentityFile(disk, identityName); err == nil {
 		return f, found, nil
@@ -80,8 +82,8 @@ type nodeIdentity struct {
 	mistaken    []state.ID // see identityFile.Mistaken
 }
 
-// A peer is the last known record of another member. A restarted node uses its saved peers to find
-// the cluster.
+// A peer holds the last known details of another cluster member. A restarted node uses its saved
+// peers to find the cluster.
 type peer struct {
 	ID     string `json:"id"`
 	Name   string `json:"name"`

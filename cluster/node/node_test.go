@@ -52,8 +52,8 @@ func stop(t *testing.T, n *Node) {
 	}
 }
 
-// until polls the ok function until it returns true. It has no timeout, so that it works on slow
-// machines.
+// until polls the given function and returns when the function returns true. It has no timeout, so
+// that it works on slow machines.
 func until(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	for !ok() {

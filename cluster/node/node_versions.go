@@ -20,8 +20,8 @@ type programVersions struct {
 // versionTime limits how long to wait for nodes to report their versions.
 const versionTime = 500 * time.Millisecond
 
-// nodeVersions returns the versions of the nodes in s. If the ask flag is set, versions that are
-// not cached are requested from the nodes. Nodes that are dead or do not respond in time are
+// nodeVersions returns the versions of the nodes in s. If the flag named ask is set, versions that
+// are not cached are requested from the nodes. Nodes that are dead or do not respond in time are
 // omitted.
 func (n *Node) nodeVersions(ctx context.Context, s *state.State, ask bool) map[state.Holder]string {
 	ctx, cancel := context.WithTimeout(ctx, versionTime)

@@ -14,8 +14,8 @@ import (
 )
 
 // checkOwnMembership asks the first responsive node in addrs whether this node is still a member,
-// and stops this node if it is not. The check is needed because a node no longer receives the Raft
-// log if it was evicted while offline, or if another server was started from a copy of its data
+// and stops this node if it is not. The check is needed because a node stops receiving the Raft log
+// in two cases: it was evicted while offline, or another server was started from a copy of its data
 // directory.
 func (n *Node) checkOwnMembership(addrs []string) {
 	ctx, cancel := context.WithTimeout(n.ctx, contactInterval)
@@ -45,8 +45,8 @@ func (n *Node) readNodes(ctx context.Context, addr string, local bool) (*api.Rea
 	})
 }
 
-// checkRecordOfSelf stops this node if resp shows that it was evicted, was superseded by a later
-// incarnation, or was excluded when the cluster was recovered.
+// checkRecordOfSelf stops this node if the response shows that the node was evicted, was superseded
+// by a later incarnation, or was excluded when the cluster was recovered.
 func (n *Node) checkRecordOfSelf(ctx context.Context, addr string, resp *api.ReadResponse) {
 	if err := n.recoveredWithoutSelf(ctx, addr, resp); err != nil {
 		n.reportEnd(err)
@@ -82,10 +82,10 @@ func (n *Node) endAsOutdated() {
 // abandonedAfter is how long a cluster must be without a leader before it is considered lost.
 const abandonedAfter = time.Minute
 
-// recoveredWithoutSelf returns an error if this node's cluster lost its quorum and was recovered as
-// a new cluster that includes the responding node but not this one. Any writes on this node would
-// then go to an abandoned cluster. However, if this node's cluster has had a leader continuously
-// since before the recovery, the recovery was a mistake and this node keeps running.
+// recoveredWithoutSelf returns an error if this node's cluster lost its quorum and was recovered
+// without this node, so that the responding node now belongs to a new cluster. Any writes on this
+// node would then go to an abandoned cluster. However, if this node's cluster has had a leader
+// continuously since before the recovery, the recovery was a mistake and this node keeps running.
 func (n *Node) recoveredWithoutSelf(ctx context.Context, addr string, resp *api.ReadResponse) error {
 	theirs, mine, me := parseID(resp.GetCluster()), n.clusterID(), n.recordOfSelf(resp)
 	if me == nil || mine.IsZero() || theirs.IsZero() || theirs == mine || n.isMistakenRecovery(theirs) {
@@ -119,8 +119,9 @@ func (n *Node) isMistakenRecovery(cluster state.ID) bool {
 	return slices.Contains(n.self.mistaken, cluster)
 }
 
-// clusterHadLeaderFor returns the longest time for which any responding server of this cluster has
-// continuously had a leader. It queries other servers because some may have restarted recently.
+// clusterHadLeaderFor returns how long this cluster has continuously had a leader, using the
+// longest time that any responding server reports. It queries other servers because some servers
+// may have restarted recently.
 func (n *Node) clusterHadLeaderFor(ctx context.Context) time.Duration {
 	ctx, cancel := context.WithTimeout(ctx, forwardTime)
 	defer cancel()

@@ -19,7 +19,7 @@ import (
 type queryServices struct {
 	worker  *queryjobs.Worker
 	gateway *queryjobs.Gateway
-	links   *wire.Pool // connections for batches, separate from control traffic
+	links   *wire.Pool // connections that carry batches, kept separate from control traffic
 	streams *continuousjobs.Supervisor
 }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// recoveryName is the file in the data directory that records a recovery.
+// recoveryName is the name of the file in the data directory that records a recovery.
 const recoveryName = "recovery.json"
 
 // A recoveryRecord describes how a server became a new cluster after a loss of quorum. It is

@@ -17,8 +17,8 @@ import (
 // revocationCheckInterval is how often the token of a long-running call is rechecked.
 const revocationCheckInterval = 500 * time.Millisecond
 
-// endRevokedStreams ends a streaming call, such as a followed log, soon after the caller's token is
-// revoked. It skips queries, which check their own tokens.
+// endRevokedStreams ends a streaming call, such as one that follows a log, soon after the caller's
+// token is revoked. It skips queries, which check their own tokens.
 func (n *Node) endRevokedStreams(
 	srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler,
 ) error {

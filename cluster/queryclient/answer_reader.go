@@ -18,9 +18,10 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// A query cannot be retried once rows have been delivered to the caller, so the first rows are
-// buffered until they reach holdBytes or holdTime has passed. Most results are complete before
-// either limit is reached, so a server failure usually causes a retry instead of an error.
+// A query cannot be retried once rows have been delivered to the caller. The first rows are
+// therefore buffered until their size reaches holdBytes, or until holdTime has passed. Most results
+// are complete before either limit is reached, so a server failure usually causes a retry instead
+// of an error.
 const (
 	holdBytes = 64 << 10
 	holdTime  = 250 * time.Millisecond
@@ -45,8 +46,8 @@ type receivedMessage struct {
 	err error
 }
 
-// receiveMessages forwards the messages of a stream to a channel until the stream ends or ctx, the
-// stream's context, is canceled. It then closes the channel.
+// receiveMessages forwards the messages of a stream to a channel until the stream ends or ctx is
+// canceled, and then closes the channel. The ctx argument is the stream's context.
 func receiveMessages(
 	ctx context.Context, stream grpc.BidiStreamingClient[api.RunRequest, api.RunResponse], to chan<- receivedMessage,
 ) {

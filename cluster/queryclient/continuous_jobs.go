@@ -149,7 +149,7 @@ func (c ContinuousJobs) WaitDrained(ctx context.Context, id uint64) error {
 		switch {
 		case err != nil:
 			return err
-		case resp.GetNote() != "": // no job can end without a leader, so keep waiting
+		case resp.GetNote() != "": // a job cannot end while there is no leader, so keep waiting
 		case len(resp.GetJobs()) == 0:
 			return nil
 		case !resp.GetJobs()[0].GetDrains():
@@ -164,8 +164,8 @@ func (c ContinuousJobs) WaitDrained(ctx context.Context, id uint64) error {
 	}
 }
 
-// Tables returns the files that are rewritten in every epoch, each mapped to the name of the job
-// that writes it.
+// Tables returns the files that jobs rewrite in every epoch. The result maps each file to the name
+// of the job that writes it.
 func (c ContinuousJobs) Tables(ctx context.Context) (map[string]string, error) {
 	resp, err := c.List(ctx)
 	tables := map[string]string{}

@@ -65,7 +65,7 @@ type query struct {
 	serverStops   time.Time // time of the first failure caused by an older server shutting down
 	hasBegun      bool      // a server has accepted the query as a job
 	settled       bool      // the outcome is final, so don't try another server
-	err           error     // the outcome; valid once the settled field is true
+	err           error     // the outcome; valid once the field named settled is true
 	report        *task.Report
 }
 
@@ -81,7 +81,7 @@ const cancelTimeout = time.Second
 // runOn runs the job on one server. It returns an error only if the job may be retried on another
 // server.
 func (q *query) runOn(outer context.Context, conn grpc.ClientConnInterface) error {
-	// keep the stream open so that the reason for canceling can be sent
+	// keep the stream open, so that the reason for a cancellation can still be sent
 	ctx, cancel := context.WithCancel(context.WithoutCancel(outer))
 	var receiving sync.WaitGroup
 	defer receiving.Wait()
@@ -121,8 +121,7 @@ func (q *query) runOn(outer context.Context, conn grpc.ClientConnInterface) erro
 }
 
 // interruptedError returns the error for a query that was interrupted on the client side. If no
-// server has confirmed the cancellation, the error warns that the query's files may still be
-// written.
+// server has confirmed the cancellation, the error warns that the query may still write its files.
 func (q *query) interruptedError(cause error) error {
 	if list := q.graph.Targets(); !q.settled && len(list) > 0 {
 		return fmt.Errorf("%w; no server confirmed the cancellation, so the query may still write %s, or may "+

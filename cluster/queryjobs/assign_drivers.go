@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// idleCheck records the time and cluster state of the last check that found no continuous job in
-// need of a new driver.
+// An idleCheck records the time and the cluster state of the last check in which no continuous job
+// needed a new driver.
 type idleCheck struct {
 	at time.Time
 	st *state.State

@@ -35,7 +35,8 @@ type attempt struct {
 	background sync.WaitGroup
 
 	seenAlive map[state.Holder]bool // servers seen alive in gossip during this attempt; owned by the run method
-	// The attempt failed because a file changed after planning; owned by the run method.
+	// filesChanged is set if the attempt failed because a file changed after planning. It is owned
+	// by the run method.
 	filesChanged bool
 	denied       bool // the commit failed with permission denied; owned by the run method
 
@@ -112,7 +113,8 @@ func (a *attempt) run() *api.PartOver {
 	var first *api.PartOver // the first infrastructure failure; the faulty server may report details later
 	var by state.ID
 	faultTimeout := make(<-chan time.Time)
-	var outputTimeout <-chan time.Time // timeout for parts whose rows are no longer needed
+	// fires when it is time to stop waiting for parts whose rows are no longer needed
+	var outputTimeout <-chan time.Time
 	enough := a.gatewayJob.enoughRows
 	if len(a.gatewayJob.graph.Targets()) > 0 {
 		enough = nil // do not stop early, because files must be written in full
@@ -152,7 +154,7 @@ func (a *attempt) run() *api.PartOver {
 			return a.attributeFailure(by, first)
 		case <-outputTimeout:
 			return &api.PartOver{}
-		case <-enough: // stop now, since tasks would notice only at their next row
+		case <-enough: // stop now, because the tasks would not notice until their next row
 			return &api.PartOver{}
 		case <-changed:
 		case <-moved:
@@ -278,7 +280,7 @@ func (a *attempt) detectLostServer(s *state.State) (state.ID, error) {
 			a.seenAlive[h] = true
 		case a.seenAlive[h] && a.gatewayJob.gateway.cfg.IsStopping(h.Node, h.Incarnation):
 			return h.Node, errors.New("the server was stopped")
-		case a.seenAlive[h]: // a server never seen alive does not count, since gossip may not know it yet
+		case a.seenAlive[h]: // count only servers that were seen alive, since gossip may not know the others yet
 			return h.Node, errors.New("the server is presumed dead")
 		}
 	}
@@ -382,8 +384,8 @@ func (a *attempt) runRemotePart(id state.ID, addr string) {
 	var heard atomic.Int64 // time of the part's last message, in Unix nanoseconds
 	quiet := pingAfter
 	if a.gatewayJob.gateway.cfg.Pinger.SilentFor(addr) >= silenceTimeout {
-		// The server has been unresponsive, but it may have recovered. In that case, a message from
-		// its part will arrive sooner than the next ping response.
+		// The server has been unresponsive, but it may have recovered. If so, a message from its
+		// part will arrive before the next ping response does.
 		quiet = 2 * progressInterval
 	}
 	ctx, stop := wire.WithSilenceGuard(a.ctx, quiet, func() bool {

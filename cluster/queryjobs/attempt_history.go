@@ -42,12 +42,12 @@ func (r *attemptHistory) recordStart(a *attempt) {
 	r.running[a.job.ID] = a
 }
 
-// recordEnd stores the summary of an attempt. The failed argument indicates a server or link
+// recordEnd stores the summary of an attempt. The argument named failed indicates a server or link
 // failure, as opposed to an error in the query.
 func (r *attemptHistory) recordEnd(a *attempt, failed bool) {
 	job := a.job.ID
 	if a.job.EpochOf != 0 {
-		job = a.job.EpochOf // keep only the last epoch, or epochs would evict other jobs
+		job = a.job.EpochOf // keep only the last epoch; otherwise epochs would evict other jobs from the history
 	}
 	r.addSummary(job, a.summary())
 	r.mu.Lock()

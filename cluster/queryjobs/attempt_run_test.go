@@ -21,7 +21,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/wire"
 )
 
-// scriptedPart is a fake worker that sends each of its messages after the message's delay, and then
+// scriptedPart is a fake worker that sends a list of messages, each after its own delay, and then
 // returns the error in its err field. If that field is nil, the part keeps running.
 type scriptedPart struct {
 	grpc.ClientConnInterface
@@ -88,7 +88,7 @@ func TestAttemptRuns(t *testing.T) {
 		want    string                             // expected outcome
 		takes   time.Duration
 		faulty  []state.Holder
-		between string // expected messages to the client
+		between string // the messages that the client is expected to receive
 	}{
 		"both done": {n2: scriptedPart{messages: []timedMessage{done(10 * ms)}},
 			n3: scriptedPart{messages: []timedMessage{done(20 * ms)}}, want: "DONE", takes: 20 * ms},
@@ -238,7 +238,7 @@ func (silentConn) Invoke(ctx context.Context, _ string, _, _ any, _ ...grpc.Call
 }
 
 // TestAttemptOnOtherServersIsReleased checks that when a gateway is cut off from the cluster, it
-// releases an attempt whose tasks all run on other servers.
+// gives up an attempt whose tasks all run on other servers.
 func TestAttemptOnOtherServersIsReleased(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := recordJob(t, fileGraph(), 2, 3)

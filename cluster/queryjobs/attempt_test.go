@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// TestAttemptTakes checks that an attempt succeeds only when all of its parts have succeeded, not
-// merely ended.
+// TestAttemptTakes checks that an attempt succeeds only if all of its parts have succeeded. It is
+// not enough that they have all ended.
 func TestAttemptTakes(t *testing.T) {
 	a, b, c := state.ID{1}, state.ID{2}, state.ID{3}
 	over := func(server state.ID, end api.PartEnd) partEvent {

@@ -15,8 +15,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// Cancel implements api.JobsServer. It records the cancellation in the job's log, where the job's
-// gateway and workers observe it.
+// Cancel implements api.JobsServer. It records the cancellation in the log that tracks the job. The
+// job's gateway and workers learn of the cancellation from that log.
 func (g *Gateway) Cancel(ctx context.Context, req *api.CancelRequest) (*api.CancelResponse, error) {
 	if err := g.gatewayCfg.RequireRole(ctx, identity.Write); err != nil {
 		return nil, err

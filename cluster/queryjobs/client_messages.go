@@ -37,7 +37,8 @@ func (r *gatewayJob) send(ctx context.Context, m *api.RunResponse) error {
 func (r *gatewayJob) trySend(m func() *api.RunResponse) {
 	select {
 	case r.sendLock <- struct{}{}:
-		go r.sendToStream(m(), make(chan error, 1)) // receiveMessages detects a disconnected client
+		// errors can be ignored, because receiveMessages detects a disconnected client
+		go r.sendToStream(m(), make(chan error, 1))
 	default:
 	}
 }

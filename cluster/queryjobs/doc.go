@@ -12,9 +12,9 @@
 //     client. If the key is already known, the entry moves the job to the new gateway.
 //   - JobAttempt is proposed by the leader. It moves a job from queued to running and assigns a
 //     server to each slot. The index of the entry is the attempt number.
-//   - JobFail is proposed by the gateway when a server or link fails. It requeues the job, which
-//     then avoids the servers that caused recent attempts to fail. The job fails after five failed
-//     attempts within a minute, or twenty in total.
+//   - JobFail is proposed by the gateway when a server or link fails. It requeues the job. The next
+//     attempt avoids the servers that caused recent attempts to fail. The job fails after five
+//     failed attempts within a minute, or twenty in total.
 //   - JobCommit is proposed by the gateway. It atomically makes all of the attempt's files visible
 //     and marks the job as done.
 //   - JobEnd is proposed by the gateway, or by the server that receives a cancellation. It marks
@@ -41,11 +41,11 @@
 //   - If the leader fails, running jobs are unaffected unless the leader was running their tasks or
 //     was their gateway. Jobs wait for the next leader before they can start or finish.
 //   - If the gateway fails, the client retries on another server with the same key. The job then
-//     gets another attempt, or is found to be done already. A job that writes nothing restarts from
-//     scratch. If rows have already been delivered, the query fails with an error that says so. To
-//     make this rare, the client buffers the first rows for up to 64 KB or 250 ms, which is enough
-//     for most queries to finish.
-//   - If the gateway is cut off from the other servers, it returns the query to the client after
+//     gets another attempt, unless it has already finished. A job that writes nothing restarts from
+//     scratch. If rows have already been delivered, the query fails with an error that explains
+//     this. To make this rare, the client buffers the first rows for up to 64 KB or 250 ms, which
+//     is enough for most queries to finish.
+//   - If the gateway is cut off from the other servers, it hands the query back to the client after
 //     three seconds. An attempt that needs no other server continues.
 //   - If the client disconnects, the job is cancelled and its slots are freed within a second. If
 //     the gateway also fails, the leader ends the job after ten seconds, and a client that retries
@@ -58,11 +58,11 @@
 // longer current, a lease has expired, or a block has too few replicas.
 //
 // Uncompressed text formats (csv, tsv, jsonl and text) are written to the store in parallel by all
-// tasks of the last stage. A single task writes other formats, sorted rows, and results that are
-// estimated to fit in one split (planner/dag/build_sink.go).
+// tasks of the last stage. A single task writes the output if it has another format, is sorted, or
+// is estimated to fit in one split (planner/dag/build_sink.go).
 //
-//   - When rows are in file order, each process writes one chunk for each run of consecutive splits
-//     that it was assigned, and no task waits for another (connect/write/ordered.go). Otherwise
+//   - When rows are in file order, each process writes one chunk for each range of consecutive
+//     splits assigned to it, and no task waits for another (connect/write/ordered.go). Otherwise
 //     there is one chunk per task, or one per process if the rows take less than 256 KB.
 //   - The gateway concatenates the chunks in order (sdfs.Store.CombineOutputs). The first chunk
 //     holds the header and the expected state of the file at commit time, so that two queries
@@ -84,8 +84,9 @@
 //
 // # Server memory
 //
-// Parts charge their operators to the process's memory budget, and gateways charge their plans to
-// it. Package governor adds any memory that is not otherwise accounted for. A gateway asks the
-// governor to admit each attempt once the attempt has slots. Workers do not wait for admission,
-// because two queries could then deadlock on different servers.
+// Parts charge the memory of their operators to the process's memory budget, and gateways charge
+// the memory of their plans to the same budget. Package governor adds any memory that is not
+// otherwise accounted for. A gateway asks the governor to admit each attempt once the attempt has
+// slots. Workers do not wait for admission, because two queries could then deadlock on different
+// servers.
 package queryjobs

@@ -21,8 +21,8 @@ func (w *Worker) Drain(ctx context.Context) {
 	}
 }
 
-// waitFor waits for a WaitGroup that is no longer being added to. It returns false if ctx is
-// canceled first.
+// waitFor waits for a WaitGroup, which must not receive any more Add calls. It returns false if ctx
+// is canceled first.
 func waitFor(ctx context.Context, group *sync.WaitGroup) bool {
 	done := make(chan struct{})
 	go func() {

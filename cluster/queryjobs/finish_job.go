@@ -26,9 +26,9 @@ var errRetry = errors.New("the job must be retried")
 // finishTimeout limits how long to wait for the log after the client has disconnected.
 const finishTimeout = 30 * time.Second
 
-// detachedContext returns a context that outlives the client. It is canceled when the server stops
-// or finishTimeout passes. If no rows have been sent, it is also canceled when the server is cut
-// off from the cluster.
+// detachedContext returns a context that is not canceled when the client disconnects. The context
+// is canceled when the server stops or finishTimeout passes. If no rows have been sent, it is also
+// canceled when the server is cut off from the cluster.
 func (r *gatewayJob) detachedContext() (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.ctx), finishTimeout)
 	stop, stopToo := context.AfterFunc(r.gateway.ctx, cancel), func() bool { return true }
@@ -60,7 +60,7 @@ func (r *gatewayJob) finishAttempt(a *attempt, end *api.PartOver) error {
 	}
 	r.failure = errkind.Kind(end.GetErrorKind())
 	a.filesChanged = end.GetEnd() == api.PartEnd_CHANGED
-	a.close() // close the attempt before checking for sent rows, because it could still send some
+	a.close() // close the attempt before checking whether rows were sent, because it could still send more
 	a.abandonResult()
 	if end.GetEnd() == api.PartEnd_SURROUNDINGS {
 		if !r.failure.IsServerFault() {
@@ -149,7 +149,8 @@ func (r *gatewayJob) completeJob(ctx context.Context, a *attempt) error {
 			r.gateway.nextEpochs.recordBegun(r.continuous, index)
 			return r.reportEnd(done, a)
 		case errors.Is(err, state.ErrJobOver) || errors.Is(err, state.ErrAttempt) || errors.Is(err, state.ErrNoJob):
-			return r.waitThenRetry(ctx, index) // an earlier send of this entry may have ended the job
+			// this entry may have been sent before and may already have ended the job
+			return r.waitThenRetry(ctx, index)
 		case isOutcomeUnknown(ctx, err):
 			return status.Error(codes.Aborted, err.Error())
 		}
@@ -180,8 +181,9 @@ func (r *gatewayJob) completeJob(ctx context.Context, a *attempt) error {
 
 // isOutcomeUnknown reports whether a change either has an unknown outcome or failed only
 // temporarily. In both cases, the client can learn more by retrying with the job's key. The ctx
-// argument is the context of the change. If it has not been canceled, ErrUnavailable means that the
-// cluster rejected the change and would do so again, for example because a disk is full.
+// argument is the context of the change. If that context has not been canceled, ErrUnavailable
+// means that the cluster rejected the change and would do so again, for example because a disk is
+// full.
 func isOutcomeUnknown(ctx context.Context, err error) bool {
 	if errors.Is(err, client.ErrUnavailable) && !errors.Is(err, client.ErrClock) && ctx.Err() == nil {
 		return false
@@ -291,9 +293,9 @@ func (r *gatewayJob) endMessage(j *state.Job, a *attempt) *api.JobOver {
 	return m
 }
 
-// A client may receive these job statuses in addition to those in the log. The first two are sent
-// to clients that retry a job. Every status except the first means that the job has had no effect
-// and never will.
+// A client may receive these job statuses in addition to those in the log. The first two statuses
+// are sent to clients that retry a job. Every status except the first means that the job has had no
+// effect and will never have one.
 const (
 	StatusResultLost   = "lost"    // the job finished on another gateway, and its rows are lost
 	StatusClientGone   = "unasked" // the job was ended because its client seemed to be gone

@@ -45,7 +45,7 @@ func TestUnsettled(t *testing.T) {
 }
 
 // TestFinishAttempt checks the job's outcome for each combination of attempt outcome and log
-// response. The job log, the client and the server log must agree.
+// response. The job log, the client and the server log must all show the same outcome.
 func TestFinishAttempt(t *testing.T) {
 	const (
 		again = `server: {"message":"job attempt failed","job":8,"attempt":9,"reason":"%s","again":%t}`
@@ -272,8 +272,8 @@ func TestDetachedContext(t *testing.T) {
 	}
 }
 
-// TestChangedFilesOfCancelledJob checks that a client is asked to replan only if its job failed,
-// and not if the job was canceled.
+// TestChangedFilesOfCancelledJob checks that a client is asked to replan its query only if the job
+// failed, and not if the job was canceled.
 func TestChangedFilesOfCancelledJob(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1)
 	r.attempt.filesChanged = true

@@ -109,7 +109,7 @@ func (g *Gateway) isStopping() bool {
 }
 
 // Drain stops accepting jobs and waits for the running attempts to finish. If ctx is canceled
-// first, it releases the remaining jobs.
+// first, it releases the remaining jobs, so that they can continue through other servers.
 func (g *Gateway) Drain(ctx context.Context) {
 	g.StopAccepting()
 	if !waitFor(ctx, &g.activeJobs) {
@@ -160,9 +160,9 @@ type gatewayJob struct {
 	enoughRows  chan struct{} // closed once the client wants no more rows
 	closeEnough sync.Once     // ensures that enoughRows is closed only once
 	sentRows    atomic.Int64
-	localOnly   atomic.Bool // the current attempt runs entirely on this server
+	localOnly   atomic.Bool // set if the current attempt runs entirely on this server
 	repeatable  bool        // the result may be cached
-	validated   bool        // the cached file metadata used for planning is current
+	validated   bool        // set if the cached file metadata that was used for planning is up to date
 
 	submittedAt time.Time
 	lastAttempt *attempt     // latest attempt on this gateway; nil if none
@@ -227,7 +227,7 @@ func (g *Gateway) Run(stream grpc.BidiStreamingServer[api.RunRequest, api.RunRes
 		encodedGraph: data, submittedAt: time.Now(), sendLock: make(chan struct{}, 1), enoughRows: make(chan struct{}),
 	}
 	known := r.findResult()
-	if known == nil { // a graph with a cached result has already been checked, and needs only the read role
+	if known == nil { // a graph with a cached result was checked earlier and needs only the read role
 		if r.graph, err = decodeGraph(data); err != nil {
 			return err
 		}
@@ -437,8 +437,8 @@ func (r *gatewayJob) runAttempts() error {
 	}
 }
 
-// abandonLastResult discards the unsent rows of the last attempt. It must not be called while the
-// log could still show that the attempt completed the job.
+// abandonLastResult discards the unsent rows of the last attempt. It must not be called while it is
+// still possible that the log will record the attempt as successful.
 func (r *gatewayJob) abandonLastResult() {
 	if r.lastAttempt != nil {
 		r.lastAttempt.abandonResult()

@@ -68,7 +68,7 @@ func TestRunRefused(t *testing.T) {
 	for _, st := range wide.Stages[:len(wide.Stages)-1] {
 		st.Tasks = 1 << 12 // this is within the limit for a single stage
 	}
-	// this error comes from the next check, which is reached only if the graph is accepted
+	// This error comes from the next check, so it shows that the graph was accepted.
 	const key = "the job key must be 16 bytes long"
 	for name, tc := range map[string]struct {
 		g    *dag.Graph

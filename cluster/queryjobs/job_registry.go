@@ -10,7 +10,7 @@ import (
 )
 
 // jobRegistry tracks a gateway's running jobs by client key. A client that loses its stream may
-// retry before the gateway notices, in which case the earlier gatewayJob is canceled.
+// retry before the gateway notices the loss. In that case, the earlier gatewayJob is canceled.
 type jobRegistry struct {
 	mu   sync.Mutex
 	jobs map[state.ID]registeredJob
@@ -22,7 +22,7 @@ type registeredJob struct {
 }
 
 // register adds a job to the registry. If an earlier job has the same key, register first cancels
-// that job and waits for it to end. On success, the caller must call the returned leave function.
+// that job and waits for it to end. On success, the caller must call the returned function.
 func (s *jobRegistry) register(ctx context.Context, key state.ID, r *gatewayJob) (leave func(), err error) {
 	for {
 		s.mu.Lock()
@@ -62,8 +62,9 @@ func (s *jobRegistry) hasJob(key state.ID) bool {
 // are not running.
 const orphanCheckInterval = 2 * time.Second
 
-// endOrphanedJobs ends this gateway's jobs that have had no client for some time. This happens, for
-// example, when a client disconnects and the cancellation cannot be recorded in the log.
+// endOrphanedJobs ends the jobs of this gateway that have had no client for some time. A job can be
+// left without a client if, for example, the client disconnects and the cancellation cannot be
+// recorded in the log.
 func (g *Gateway) endOrphanedJobs() {
 	type seen struct {
 		since    time.Time

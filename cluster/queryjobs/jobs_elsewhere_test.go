@@ -13,8 +13,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// TestJobsElsewhere checks that a query that was submitted to server n1 and runs on two servers can
-// also be inspected and canceled through n2. The third server, n3, does not respond.
+// TestJobsElsewhere submits a query to server n1 and runs it on two servers. It checks that the
+// query can also be inspected and canceled through n2. The third server, n3, does not respond.
 func TestJobsElsewhere(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 3)
 	other := connectServers(t, r)
@@ -75,7 +75,8 @@ silent: n3`
 		}
 		return text
 	}
-	// Add one job on n3, which does not respond, and one on n2, which has no record of its tasks.
+	// Add two jobs: one on n3, which does not respond, and one on n2, which has no record of the
+	// job's tasks.
 	var logged []uint64
 	for n := byte(2); n <= 3; n++ {
 		logged = append(logged, r.record.must(t, state.Entry{

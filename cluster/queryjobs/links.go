@@ -68,7 +68,7 @@ func (p *part) abortLinks(error) {
 func (p *part) linkConfig(e dag.Edge) link.Edge {
 	return link.Edge{
 		Types: edgeTypes(p.graph.Stages[e.To], e.ID), Credit: exchange.Credit(e.Kind), Allocator: p.worker.framePool,
-		// Forward only query errors, because a retry may fix the others.
+		// Forward only query errors, because a retry may fix other errors.
 		SendsError: func(err error) bool { return p.classifyError(err).GetEnd() == api.PartEnd_QUERY },
 	}
 }
@@ -117,7 +117,7 @@ func (w *Worker) ReceiveBatches(h link.Header, stream grpc.ServerStream) error {
 	return err
 }
 
-// remoteSplits returns the splits of a scan that is coordinated by another server.
+// remoteSplits returns the splits of a scan whose splits are assigned by another server.
 func (p *part) remoteSplits(host state.ID, stage, at int, list []connect.Split) task.Splits {
 	wrong := func(err error) error { return &peerError{host, err} }
 	conn, err := p.worker.connectTo(host, p.worker.cfg.Dial)
@@ -138,7 +138,7 @@ func (w failedConsumer) Send(_ context.Context, m exchange.Message) (op.Flow, er
 func (failedConsumer) Stopped() bool { return false }
 func (failedConsumer) Done()         {}
 
-// failedSplits is a placeholder for the splits of an unreachable server.
+// failedSplits is a placeholder for the splits that an unreachable server should have assigned.
 type failedSplits struct{ err error }
 
 func (s failedSplits) Take(context.Context, int) (task.TakenSplits, error) {

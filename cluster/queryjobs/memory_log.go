@@ -31,9 +31,9 @@ type memoryLog struct {
 	low      map[uint64]bool          // jobs with low priority
 }
 
-// The ID of an unlogged job is derived from the time in milliseconds and the gateway, so it is
-// unique without coordination. These IDs are larger than any Raft index but small enough for a JSON
-// number.
+// The ID of an unlogged job is derived from the gateway's identity and the time in milliseconds, so
+// it is unique without coordination. These IDs are larger than any Raft index but small enough for
+// a JSON number.
 const (
 	ownerBits       = 10
 	firstUnloggedID = uint64(1) << 40
@@ -52,8 +52,8 @@ func nextUnloggedID(last uint64, now time.Time, owner uint64) uint64 {
 // log.
 func isUnlogged(id uint64) bool { return id >= firstUnloggedID }
 
-// ownerOf returns the bits of a job ID that identify the given gateway. They are not necessarily
-// unique among servers.
+// ownerOf returns the bits of a job ID that identify the given gateway. Two servers may have the
+// same bits.
 func ownerOf(node state.ID) uint64 { return binary.BigEndian.Uint64(node[8:]) & (1<<ownerBits - 1) }
 
 func newMemoryLog(cfg Config) *memoryLog {
@@ -101,8 +101,8 @@ func (l *memoryLog) propose(_ context.Context, e state.Entry) (client.Outcome, e
 	return l.record(e, false), nil
 }
 
-// record applies an entry and then assigns any available slots. If the low flag is set, the new job
-// has low priority.
+// record applies an entry and then assigns any available slots. If the flag named low is set, the
+// new job has low priority.
 func (l *memoryLog) record(e state.Entry, low bool) client.Outcome {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -200,7 +200,7 @@ func (l *memoryLog) hasWaitingJob() bool {
 	return false
 }
 
-// scheduleAgain assigns slots that were freed by events outside this log.
+// scheduleAgain assigns slots that were freed by events that this log does not record.
 func (l *memoryLog) scheduleAgain() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -9,9 +9,9 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// nextEpochs tracks pre-started epochs. Such an epoch was started by the commit of the previous
-// epoch and is waiting for its graph. The zero value is ready to use. Losing track of an epoch is
-// harmless, because endOrphanedJobs ends it.
+// nextEpochs tracks pre-started epochs. The commit of one epoch starts the next epoch, which then
+// waits for its graph. The zero value is ready to use. Losing track of an epoch is harmless,
+// because endOrphanedJobs ends it.
 type nextEpochs struct {
 	mu     sync.Mutex
 	chains map[uint64]epochChain // keyed by continuous job ID
@@ -20,8 +20,8 @@ type nextEpochs struct {
 // epochChain tracks the epochs of one continuous job.
 type epochChain struct {
 	waiting uint64   // ID of the epoch that is waiting for its graph; 0 if none
-	lastKey state.ID // key of the last client request that took an epoch; it differs from the key in the log
-	lastID  uint64   // ID of the epoch taken with lastKey
+	lastKey state.ID // key of the last client request that claimed an epoch; not the same as the key in the log
+	lastID  uint64   // ID of the epoch that the request with lastKey claimed
 }
 
 // recordBegun records that an epoch has started and is waiting for its graph.
@@ -63,8 +63,8 @@ func (n *nextEpochs) dropRemovedJobs(s *state.State) {
 	}
 }
 
-// adoptNextEpoch attaches this job to a pre-started epoch, if the log has one for it. If it returns
-// no error, the caller must call the returned leave function.
+// adoptNextEpoch attaches this job to a pre-started epoch, if the log has one for the job. On
+// success, the caller must call the returned function.
 func (r *gatewayJob) adoptNextEpoch(key state.ID) (leave func(), ready bool, err error) {
 	leave = func() {}
 	id, again := r.gateway.nextEpochs.takeEpoch(r.continuous, key)
@@ -89,8 +89,8 @@ func (r *gatewayJob) adoptNextEpoch(key state.ID) (leave func(), ready bool, err
 	return leave, true, nil
 }
 
-// dropJob discards the epoch state of a continuous job. The log identifies the next submitted epoch
-// by the client's key.
+// dropJob discards the epoch state of a continuous job. The next epoch to be submitted is then
+// identified in the log by the client's key.
 func (n *nextEpochs) dropJob(continuous uint64) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -43,13 +43,13 @@ type part struct {
 
 	ctx       context.Context // canceled when the part ends
 	cancel    context.CancelCauseFunc
-	taskCtx   context.Context         // child of ctx that the tasks run under
+	taskCtx   context.Context         // context for the tasks, derived from the ctx field
 	failTasks context.CancelCauseFunc // cancels taskCtx
 
 	timeLimit    time.Duration // time limit for the tasks; 0 means no limit
 	sawGatewayUp bool          // owned by watchAttempt
 
-	ready   chan struct{} // closed once the running field is set
+	ready   chan struct{} // closed once the field named running is set
 	running *task.Running
 	stats   task.Stats
 	memory  *op.Memory
@@ -173,7 +173,7 @@ func (p *part) holdTasks() error {
 }
 
 func (p *part) runTasks(opener Opener, result operators.RowReceiver) (err error) {
-	defer func() { // tasks recover their own panics; this covers setup and commit
+	defer func() { // tasks recover from their own panics; this handles panics during setup and commit
 		if v := recover(); v != nil {
 			err = task.PanicError(v)
 		}
@@ -248,8 +248,9 @@ func (p *part) watchAttempt() {
 // checkCurrent returns an error if the part is obsolete in state s. Only watchAttempt calls it.
 //
 // This worker's copy of the log may lag, so a gateway that has just joined or restarted can appear
-// to be missing or down. The gateway therefore counts as lost only if it was seen up and then goes
-// down. If the gateway really was down from the start, the part ends when its stream breaks.
+// to be missing or down. The gateway therefore counts as lost only if this worker first sees it as
+// up and later as down. If the gateway really was down from the start, the part ends when its
+// stream breaks.
 func (p *part) checkCurrent(s *state.State) error {
 	if !isUnlogged(p.attempt) {
 		_, err := checkCurrentAttempt(s, p.job, p.attempt)

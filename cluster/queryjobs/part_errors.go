@@ -64,8 +64,8 @@ func classifyPartError(err error) *api.PartOver {
 }
 
 // classifyError is like classifyPartError, but for a running part. When a part is canceled, its
-// tasks return the cancellation cause as their error. Since a part is never canceled because of a
-// query error, such an error fails only the attempt, whatever its type.
+// tasks return the cancellation cause as their error. A part is never canceled because of a query
+// error, so a cancellation cause fails only the attempt, regardless of its type.
 func (p *part) classifyError(err error) *api.PartOver {
 	over := classifyPartError(err)
 	if cause := context.Cause(p.ctx); cause != nil && over.GetEnd() == api.PartEnd_QUERY && errors.Is(err, cause) {

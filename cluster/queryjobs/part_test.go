@@ -34,8 +34,8 @@ func TestMemoryOfManyTasks(t *testing.T) {
 	}
 }
 
-// TestWaysToOtherServers checks that connections to remote tasks are charged as memory, even if
-// there are few local tasks.
+// TestWaysToOtherServers checks that connections to remote tasks count toward the query's memory,
+// even if there are few local tasks.
 func TestWaysToOtherServers(t *testing.T) {
 	g := fileGraph()
 	g.Stages[0].Tasks, g.Stages[1].Tasks = freeTasks, freeTasks

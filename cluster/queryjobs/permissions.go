@@ -51,8 +51,8 @@ func requiredRole(g *dag.Graph) identity.Role {
 }
 
 // checkProtectedFiles returns an error if a query would modify a system file without the admin
-// role. It is called first for the output files of a graph, and again at commit time, when the
-// partition values in the paths are known.
+// role. It is called once at the start for the output files of a graph, and again at commit time,
+// when the partition values in the paths are known.
 func (g *Gateway) checkProtectedFiles(ctx context.Context, continuous uint64, names []string) error {
 	for _, name := range names {
 		if !state.IsProtected(name) {

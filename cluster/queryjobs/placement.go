@@ -102,8 +102,8 @@ func (p *taskPlacement) serversOf(st *dag.Stage) []state.ID {
 	return list
 }
 
-// taskPairs returns the producer-consumer task pairs of an edge that run on the given producing and
-// consuming servers.
+// taskPairs returns an edge's producer-consumer task pairs whose producer and consumer run on the
+// two given servers.
 func (p *taskPlacement) taskPairs(from *dag.Stage, e dag.Edge, producers, consumers state.ID) []link.Pair {
 	var list []link.Pair
 	for i := range from.Tasks {

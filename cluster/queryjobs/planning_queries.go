@@ -14,8 +14,8 @@ import (
 // StatusPlanning is the status of a query that a server is still parsing or planning.
 const StatusPlanning = "planning"
 
-// minListedPlanning is how long a query must be in planning before it is listed. Without this
-// delay, SHOW JOBS would list itself, because it reads the jobs during planning.
+// minListedPlanning is how long planning must take before a query is listed. Without this delay,
+// SHOW JOBS would list itself, because it reads the list of jobs while it is being planned.
 const minListedPlanning = 200 * time.Millisecond
 
 // planningQueries tracks the queries that this server is planning for its HTTP, PostgreSQL and
@@ -31,8 +31,8 @@ type planningQuery struct {
 	cancel     context.CancelCauseFunc
 }
 
-// BeginPlanning registers a query as being in planning, so that it is listed until the returned end
-// function is called. The returned context is canceled if the query is canceled or if planning
+// BeginPlanning registers a query that is being planned. The query is listed until the caller calls
+// the returned function. The returned context is canceled if the query is canceled or if planning
 // exceeds the server's time limit.
 func (g *Gateway) BeginPlanning(ctx context.Context, user, text string) (_ context.Context, end func()) {
 	ctx, cancel := context.WithCancelCause(ctx)

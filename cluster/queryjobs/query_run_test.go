@@ -71,7 +71,7 @@ func (s *waitingClient) Recv() (*api.RunRequest, error) {
 	return m, nil
 }
 
-var meterCount = regexp.MustCompile(`\d+ meters`) // the count depends on how far the tasks got
+var meterCount = regexp.MustCompile(`\d+ meters`) // the number of meters depends on how far the tasks have progressed
 
 var jobNumber = regexp.MustCompile(`\d{14}`) // matches the ID of an unlogged job or attempt
 
@@ -177,8 +177,8 @@ func TestRunOnTwoServers(t *testing.T) {
 	}
 }
 
-// TestClientDoesNotTakeResult checks that a failure to send a cached result ends the stream
-// immediately and records no query duration.
+// TestClientDoesNotTakeResult checks that if a cached result cannot be sent, the stream ends
+// immediately and no query duration is recorded.
 func TestClientDoesNotTakeResult(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1)
 	r.client.err = errNoAnswer

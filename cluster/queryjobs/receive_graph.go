@@ -70,8 +70,8 @@ func decodeGraph(data []byte) (*dag.Graph, error) {
 	return g, nil
 }
 
-// Limits on the size of a graph, which protect the servers that process it. They are generous,
-// since a job has at most 64 slots and gains nothing from more tasks per stage.
+// These limits on the size of a graph protect the servers that process the graph. The limits are
+// generous, since a job has at most 64 slots and gains nothing from more tasks per stage.
 const (
 	maxTasks     = 1 << 16
 	maxTaskPairs = 1 << 22 // task-to-task connections across all edges

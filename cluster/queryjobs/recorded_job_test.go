@@ -154,7 +154,7 @@ type recordedJob struct {
 	record  *changingLog
 	client  *recordedStream
 	attempt *attempt
-	cutOff  func()        // cuts n1 off from the other servers
+	cutOff  func()        // disconnects n1 from the other servers
 	alive   map[byte]bool // keyed by the first byte of the server ID
 
 	mu     sync.Mutex

@@ -15,11 +15,11 @@ const (
 	// rowsSentNote is the suffix of the logged error for a job that cannot be retried because it
 	// has sent rows.
 	rowsSentNote = "; rows had been handed out already, so the query cannot begin anew by itself: run it again"
-	// storeClosedReason is the suffix of a query's error when a server running version 8c8329c or
-	// earlier shuts down.
+	// storeClosedReason is the suffix of the error that a query gets when a server running version
+	// 8c8329c or earlier shuts down.
 	storeClosedReason = "the file store is closed"
-	// gatewayGoneReason is the message that workers of release 993fb5a report as a query error when
-	// the gateway is gone.
+	// gatewayGoneReason is the message for a gateway that is gone. Workers running release 993fb5a
+	// report it as a query error.
 	gatewayGoneReason = "the server that runs the job is gone"
 )
 
@@ -39,8 +39,8 @@ func IsShutdownFailure(status, reason string) bool {
 	return status == state.Failed.String() && strings.HasSuffix(reason, storeClosedReason)
 }
 
-// correctShutdownFailure reclassifies server shutdowns, which earlier releases report as query
-// errors, so that the job is retried during a rolling upgrade.
+// correctShutdownFailure reclassifies a server shutdown as a server failure, so that the job is
+// retried during a rolling upgrade. Earlier releases report a shutdown as a query error.
 func correctShutdownFailure(end *api.PartOver) *api.PartOver {
 	reason := end.GetReason()
 	if end.GetEnd() == api.PartEnd_QUERY &&

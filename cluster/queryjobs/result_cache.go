@@ -31,7 +31,8 @@ type resultCache struct {
 	mu     sync.Mutex
 	reused uint64
 
-	// For each key, a channel that is closed when the first query with that key finishes.
+	// inFlight holds a channel for each key. The channel is closed when the first query with that
+	// key finishes.
 	inFlight map[resultKey]chan struct{}
 }
 
@@ -75,7 +76,7 @@ const maxSharedWait = 250 * time.Millisecond
 
 // begin registers a running query with a cacheable result. If a query with the same key is already
 // running, begin instead waits up to maxSharedWait for that query to finish. The caller must call
-// the returned end function.
+// the returned function when its query ends.
 func (c *resultCache) begin(ctx context.Context, k resultKey) (end func()) {
 	c.mu.Lock()
 	first := c.inFlight[k]
@@ -126,8 +127,9 @@ func (r *gatewayJob) findResult() *cachedResult {
 	return r.gateway.results.find(r.resultKey())
 }
 
-// shareResult waits briefly for an identical running query and returns its result, or nil if this
-// job must run. The caller must call the returned end function when the job has ended.
+// shareResult waits briefly for an identical running query and returns that query's result. It
+// returns nil if this job must run itself. The caller must call the returned function when the job
+// has ended.
 func (r *gatewayJob) shareResult() (known *cachedResult, end func()) {
 	if r.log != r.gateway.unlogged || r.spec.GetMeasure() || !r.graph.IsRepeatable() {
 		return nil, func() {}
@@ -138,8 +140,8 @@ func (r *gatewayJob) shareResult() (known *cachedResult, end func()) {
 	return r.gateway.results.find(key), end
 }
 
-// sendCached sends a cached result. If the client stops reading, that blocks neither this server's
-// shutdown nor the client's retry on another server.
+// sendCached sends a cached result. A client that stops reading does not block this server's
+// shutdown, and can still retry on another server.
 func (r *gatewayJob) sendCached(known *cachedResult) error {
 	messages := []*api.RunResponse{r.begunMessage(&api.JobBegun{Attempt: 1})}
 	for _, f := range known.frames {

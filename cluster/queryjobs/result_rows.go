@@ -26,7 +26,7 @@ type resultSender struct {
 	job      *gatewayJob
 	encoder  *frame.Encoder
 	queue    *resultqueue.Queue
-	madeRows atomic.Int64        // rows produced, including those not yet read
+	madeRows atomic.Int64        // number of rows produced, including rows that the client has not read yet
 	kept     []resultqueue.Frame // all frames so far; nil once they are too large to cache
 	keptSize int                 // total size of the frames in bytes
 
@@ -138,7 +138,7 @@ func (w *resultSender) sendBatch(ctx context.Context, cols []arrow.Array, n int)
 	return op.More, nil
 }
 
-// keep retains a frame for the result cache.
+// keep saves a frame so that it can be added to the result cache.
 func (w *resultSender) keep(f resultqueue.Frame) {
 	if w.keptSize += len(f.Data); w.keptSize > maxCachedResult {
 		w.kept = nil

@@ -28,8 +28,8 @@ func TestReadingNeedsRole(t *testing.T) {
 	}
 }
 
-// TestProgramsOfContinuousJobs checks that an epoch can run programs only if the job's creator was
-// allowed to.
+// TestProgramsOfContinuousJobs checks that an epoch can run programs only if the job's creator had
+// permission to run them.
 func TestProgramsOfContinuousJobs(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1)
 	for i, want := range []codes.Code{codes.PermissionDenied, codes.OK} {

@@ -33,8 +33,8 @@ type Scheduler struct {
 	work   sync.WaitGroup
 }
 
-// NewScheduler starts a scheduler. The alive and stopping functions report whether a server is
-// alive and whether it has announced its shutdown. The caller must call Close.
+// NewScheduler starts a scheduler. The two callbacks report whether a server is alive and whether
+// it has announced its shutdown. The caller must call Close.
 func NewScheduler(
 	l Leader, alive, stopping func(state.ID, uint64) bool, unlogged func(context.Context) []*state.Job,
 	logger *zap.Logger,
@@ -108,7 +108,7 @@ func (s *Scheduler) advanceJob(ctx context.Context, st *state.State) bool {
 
 func (s *Scheduler) buildView(ctx context.Context, st *state.State) schedule.JobView {
 	before := s.orphaned
-	s.orphaned = map[uint64]time.Time{} // rebuilt each time to drop jobs that have left the log
+	s.orphaned = map[uint64]time.Time{} // rebuild the map each time, to drop jobs that are no longer in the log
 	v := schedule.JobView{
 		Now: time.Now(), Dead: map[state.ID]bool{}, Cordoned: map[state.ID]bool{}, GatewayLost: s.orphaned,
 		UserSlots: st.UserSlots,

@@ -109,8 +109,8 @@ func (s *WorkersService) SlotUse(context.Context, *api.SlotUseRequest) (*api.Slo
 	return resp, nil
 }
 
-// UnloggedSlots returns the unlogged jobs that currently hold slots, across all gateways. The
-// leader's scheduler uses it.
+// UnloggedSlots returns the unlogged jobs that currently hold slots, across all gateways. It is
+// called by the leader's scheduler.
 func (g *Gateway) UnloggedSlots(ctx context.Context) []*state.Job {
 	g.slotUse.refresh(ctx)
 	return append(g.unlogged.runningJobs(), g.slotUse.others()...)

@@ -21,7 +21,7 @@ import (
 )
 
 // aloneGateway returns the gateway of a single-server cluster with two slots. The caller is always
-// the user "ann", who has every role except the one passed as the denied argument.
+// the user "ann", who has every role except the role given by the argument named denied.
 func aloneGateway(t *testing.T, denied identity.Role) *Gateway {
 	l, self := memoryLogOf(t)
 	yes := func(state.ID, uint64) bool { return true }
@@ -52,8 +52,8 @@ func submitJob(t *testing.T, g *Gateway, key, width int) uint64 {
 	return o.Index
 }
 
-// TestKill checks that a running task can be killed, and that the response explains why other tasks
-// cannot.
+// TestKill checks that a running task can be killed, and that the response explains the reason if a
+// task cannot be killed.
 func TestKill(t *testing.T) {
 	g := aloneGateway(t, identity.Node)
 	job, waiting := submitJob(t, g, 1, 2), submitJob(t, g, 2, 2)

@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// TestSharedReads checks that callers share reads, but never a read that started before they asked
-// for one.
+// TestSharedReads checks that callers share reads, but that a caller never shares a read that
+// started before its request.
 func TestSharedReads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var work sync.WaitGroup

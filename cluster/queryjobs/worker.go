@@ -46,7 +46,7 @@ type Opener interface {
 	// TakeWriters returns the files that sinks have finished writing, and transfers their ownership
 	// to the caller.
 	TakeWriters() []*sdfs.Writer
-	// Abort discards the files that were not taken.
+	// Abort discards the files that TakeWriters has not returned.
 	Abort() error
 }
 
@@ -141,7 +141,7 @@ type partSession interface {
 const logCatchUpTimeout = 10 * time.Second
 
 // RunPart runs a part until its session ends. If the part includes the result task, the rows for
-// the client are passed to the receiver given by the result argument.
+// the client are passed to the receiver in the argument named result.
 func (w *Worker) RunPart(s partSession, result operators.RowReceiver) error {
 	first, err := s.Recv()
 	if err != nil {
@@ -222,7 +222,7 @@ func (w *Worker) newPart(ctx context.Context, spec *api.Part, g *dag.Graph) (*pa
 		placement: newPlacement(g, j.Slots, gateway),
 		ready:     make(chan struct{}), splitters: map[scanKey]*splits.Splitter{}, links: map[linkKey]*link.Sender{},
 	}
-	if j.EpochOf == 0 { // epochs are exempt from the time limit, since the first may have a huge backlog
+	if j.EpochOf == 0 { // epochs have no time limit, since a job's first epoch may have a huge backlog
 		p.timeLimit = w.cfg.QueryTimeout
 	}
 	p.turns = w.turns.NewShare(spec.GetUser(), p.spec.GetLowPriority())

@@ -15,7 +15,7 @@ import (
 )
 
 // detachFiles finishes the files that the part's sinks wrote. It returns their blocks, and a
-// message that describes the files to the gateway.
+// message for the gateway that describes the files.
 func (p *part) detachFiles(opener Opener) ([]namespace.Block, *api.PartOver, error) {
 	over := &api.PartOver{}
 	writers := opener.TakeWriters()

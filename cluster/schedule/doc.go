@@ -16,14 +16,14 @@
 // gateway if that server has capacity.
 //
 // The next large job comes from the user who holds the fewest slots, among the users below their
-// user_slots limit. Each user's jobs start in the order of submission. No other large job may
-// overtake the next one, which could otherwise starve. That job starts as soon as the free slots
-// cover either all the slots that it can use or its fair share. The fair share is the total number
-// of slots divided by the number of queued and running jobs. The job then gets all the free slots
-// that it can use, each taken from the server with the most free slots. If too few slots are free,
-// a job gets up to its fair share in overflow slots, provided that its user holds no slots or the
-// job has waited for three seconds. If a job has fewer slots than tasks, a slot runs several tasks
-// of a stage. A server that has just joined is used only by new attempts.
+// user_slots limit. Each user's jobs start in the order of submission. To prevent starvation, no
+// other large job may overtake that job. The job starts as soon as there are enough free slots for
+// its fair share, or for all the slots that it can use. The fair share is the total number of slots
+// divided by the number of queued and running jobs. The job then gets all the free slots that it
+// can use, each taken from the server with the most free slots. If too few slots are free, a job
+// gets up to its fair share in overflow slots, provided that its user holds no slots or the job has
+// waited for three seconds. If a job has fewer slots than tasks, a slot runs several tasks of a
+// stage. A server that has just joined is used only by new attempts.
 //
 // Task i of each stage runs in slot i, and the result task runs on the gateway
 // (cluster/queryjobs/placement.go).

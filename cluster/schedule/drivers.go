@@ -24,13 +24,13 @@ type DriverView struct {
 // A DriverStep assigns a continuous job to a server.
 type DriverStep struct {
 	Stream  uint64
-	Changed uint64 // the value of the job's Changed field when the view was taken
+	Changed uint64 // the value of the job's Changed field when the DriverView was built
 	Driver  state.Holder
 }
 
 // SettledTime is how long a server must be active before it takes over jobs from other servers.
-// Rebalancing is needed because the first server to come back after a restart initially gets all
-// jobs. The delay keeps jobs off unstable servers.
+// Such rebalancing is needed because, after a cluster restart, the first server to come back
+// initially gets all jobs. The delay keeps jobs off unstable servers.
 const SettledTime = 10 * time.Second
 
 // driverCandidate is a server that can drive jobs.
@@ -52,8 +52,9 @@ func (d *driverCandidate) comesBefore(o *driverCandidate) bool {
 }
 
 // NextDriver returns the next driver assignment, or false if none is needed. It first assigns jobs
-// that have no driver and are due to run, and jobs on servers that are leaving or stopping.
-// Otherwise it moves a job off the busiest server, if another server has at least two fewer jobs.
+// that are due to run but have no driver, and jobs whose servers are leaving or stopping. If there
+// are no such jobs, it moves a job off the busiest server, if another server has at least two fewer
+// jobs.
 func NextDriver(v DriverView) (DriverStep, bool) {
 	var list []*driverCandidate
 	at := map[state.Holder]*driverCandidate{}

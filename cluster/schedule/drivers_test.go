@@ -111,7 +111,7 @@ func TestDrivers(t *testing.T) {
 }
 
 // TestCordonedDriver checks that a cordoned server keeps its jobs and their epochs but gets no new
-// jobs, and that a drained server keeps none.
+// jobs, and that a drained server keeps no jobs.
 func TestCordonedDriver(t *testing.T) {
 	v := DriverView{Now: 1 << 50, Cordoned: map[state.ID]bool{}, Stopping: map[state.ID]bool{}}
 	for n := range byte(3) {

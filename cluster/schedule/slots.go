@@ -199,8 +199,8 @@ type serverWithSlots struct {
 }
 
 // freeSlots returns the servers that have free slots for a job. It also returns the total number of
-// slots, free or not, that the job could use. The total excludes servers that the job avoids;
-// otherwise, the job would wait forever for slots that it cannot get.
+// slots that the job could use, including slots that are in use. The total excludes servers that
+// the job avoids. Otherwise, the job would wait forever for slots that it cannot get.
 func (v JobView) freeSlots(j *state.Job) (list []serverWithSlots, all int) {
 	used := map[state.Holder]int{}
 	for _, other := range v.Jobs {
@@ -212,7 +212,7 @@ func (v JobView) freeSlots(j *state.Job) (list []serverWithSlots, all int) {
 	}
 	var avoided []serverWithSlots
 	avoidedAll := 0
-	others := false // whether there is any usable server, even a full one, that the job does not avoid
+	others := false // whether any usable server exists that the job does not avoid, even if it has no free slots
 	for _, n := range v.Nodes {
 		if n.Status != state.Active || v.Dead[n.ID] || v.Cordoned[n.ID] && !(j.EpochOf != 0 && j.Gateway.Node == n.ID) {
 			continue
@@ -238,8 +238,8 @@ func (v JobView) freeSlots(j *state.Job) (list []serverWithSlots, all int) {
 		}
 	}
 	if !others {
-		// Use the avoided servers, as there is no alternative and the failure may have been
-		// transient.
+		// Fall back to the servers that the job avoids, because there is no alternative and their
+		// failure may have been transient.
 		list, all = avoided, avoidedAll
 	}
 	slices.SortFunc(list, func(a, b serverWithSlots) int {

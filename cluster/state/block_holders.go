@@ -8,9 +8,9 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// BlockHolders lists the nodes that store the blocks of a namespace entry. It is checked when the
-// entry is applied. A node that has since restarted, or lost its disk and rejoined under a new ID,
-// does not count.
+// BlockHolders lists the nodes that store the blocks of a namespace entry. The list is checked when
+// the entry is applied. A node that has since restarted, or lost its disk and rejoined under a new
+// ID, does not count.
 type BlockHolders struct {
 	Nodes []Holder
 	// Blocks lists the holders of each block, as indexes into Nodes. It covers the blocks of the
@@ -116,12 +116,12 @@ func (s *State) RequiredCopies() int {
 	return max(1, min(s.Replicas(), max(room, min(count, minCopies))))
 }
 
-// minCopies is the minimum number of replicas if enough nodes are running, no matter how many disks
-// are full.
+// minCopies is the lowest number of replicas that is required if enough nodes are running. It
+// applies no matter how many disks are full.
 const minCopies = 2
 
-// HasEnoughCopies reports whether the given number of holders would satisfy the replica requirement
-// if the disks of all other nodes were full.
+// HasEnoughCopies reports whether the given number of holders would satisfy the replica
+// requirement, assuming that the disks of all other nodes are full.
 func (s *State) HasEnoughCopies(holders int) bool {
 	return holders >= min(s.RequiredCopies(), minCopies)
 }

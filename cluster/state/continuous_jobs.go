@@ -26,7 +26,7 @@ type ContinuousJob struct {
 
 	Failures int    // consecutive failures of the epoch loop
 	Lost     int    // number of consecutive drivers that went down soon after being assigned
-	Failed   int64  // time of the last failure or loss; 0 if none
+	Failed   int64  // time of the last failure or driver loss; 0 if none
 	Retry    int64  // earliest time at which to assign a new driver
 	Last     Holder // driver that failed last; other servers are preferred
 	Reason   string // reason for the last failure
@@ -57,15 +57,15 @@ const (
 	MaxStreamBytes = 256 << 10 // maximum size of one job's query, parameters and settings
 	maxStreams     = 1000
 	allStreamBytes = 32 << 20 // total for all jobs, since every snapshot includes them
-	keptEpochs     = 4        // finished epochs kept per job, for retried requests
+	keptEpochs     = 4        // number of finished epochs kept per job, so that retried requests can find them
 
 	minRetryDelay = int64(time.Second / time.Microsecond)
 	maxRetryDelay = int64(5 * time.Minute / time.Microsecond)
 	soonLost      = int64(time.Minute / time.Microsecond)
 	// After this time, the leader reassigns a continuous job's slots to reflect membership changes.
 	leaseTime = int64(time.Minute / time.Microsecond)
-	// This many drivers may die soon after being assigned before the job starts to back off. The
-	// backoff guards against jobs that crash servers.
+	// toleratedLosses is the number of drivers that may die soon after being assigned to a job
+	// before the job starts to back off. The backoff guards against jobs that crash servers.
 	toleratedLosses = 2
 )
 
@@ -90,7 +90,7 @@ func (s *State) ContinuousJobByName(name string) (*ContinuousJob, bool) {
 func (s *State) ContinuousJobs() iter.Seq[*ContinuousJob] { return s.streams.Values() }
 
 // HasSameContinuousJobs reports whether the two states have the same continuous jobs. It may return
-// false negatives.
+// false even if the jobs are the same.
 func (s *State) HasSameContinuousJobs(other *State) bool { return s.streams == other.streams }
 
 // HadContinuousJobs reports whether the log has ever contained a continuous job. If so, all servers
@@ -107,7 +107,7 @@ func (s *State) isDriver(id uint64, h Holder) bool {
 }
 
 // ConsecutiveFailures returns the number of consecutive failures. The first few lost drivers are
-// not counted, because machines fail for unrelated reasons.
+// not counted, because a machine can fail for reasons unrelated to the job.
 func (st *ContinuousJob) ConsecutiveFailures() int { return max(st.Failures, st.Lost-toleratedLosses) }
 
 // applyContinuousJob applies an entry that changes a continuous job.
@@ -155,7 +155,7 @@ func (s *State) applyContinuousJob(e Entry) error {
 	case StreamDrive:
 		switch {
 		case len(e.Servers) != 1:
-			return refuse(ErrEntry, "a job must have exactly one driver")
+			return refuse(ErrEntry, "a continuous job must be assigned to exactly one server")
 		case e.Attempt != old.Changed || !old.NeedsDriver():
 			return refuse(ErrAttempt, "the job has changed in the meantime")
 		}
@@ -236,7 +236,7 @@ func (s *State) createContinuousJob(e Entry) error {
 }
 
 // admitSpec rejects a spec that is invalid, has a duplicate name, or exceeds the cluster's limits.
-// The old argument is the job being replaced, or nil.
+// The argument named old is the job being replaced, or nil.
 func (s *State) admitSpec(spec ContinuousJobSpec, old *ContinuousJob) error {
 	return AdmitContinuousJob(spec, s.OtherContinuousJobs(old))
 }

@@ -129,8 +129,8 @@ func TestStream(t *testing.T) {
 	}
 }
 
-// TestStreamAdmit checks that if two jobs were checked against the same state, only the first is
-// admitted.
+// TestStreamAdmit checks that if two new jobs were checked for conflicts against the same state,
+// only the first is admitted.
 func TestStreamAdmit(t *testing.T) {
 	c, hot := streaming(t)
 	admit := func(stream uint64, name string, key byte, since uint64) error {
@@ -205,8 +205,8 @@ func TestStreamFails(t *testing.T) {
 	}
 }
 
-// TestStreamLost checks that the job of a lost driver can be reassigned immediately, but backs off
-// if several drivers in a row are lost early.
+// TestStreamLost checks that a job can be reassigned immediately when its driver is lost. If
+// several drivers in a row are lost soon after being assigned, the job must back off.
 func TestStreamLost(t *testing.T) {
 	c, job := streaming(t)
 	if err := c.epoch(job, 20, 1); err != nil {

@@ -2,11 +2,11 @@ package state
 
 import "strings"
 
-// A Cordon specifies which work is kept off an active node. The node still stores and serves its
-// blocks.
+// A Cordon specifies which kinds of work an active node must not receive. The node still stores and
+// serves its blocks.
 //
-// For compatibility, it is stored as a setting rather than a field of Node. Older servers preserve
-// settings that they do not know, whereas an unknown kind of entry would make them stop.
+// For compatibility, a cordon is stored as a setting rather than a field of Node. Older servers
+// preserve settings that they do not know, whereas an unknown kind of entry would make them stop.
 type Cordon string
 
 // These are the known Cordon values. Later versions may add more, and an unknown value also blocks

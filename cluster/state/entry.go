@@ -24,16 +24,16 @@ const (
 	TokenRemove Kind = 10
 	Files       Kind = 11 // changes the namespace
 	Batch       Kind = 12 // several Files entries that succeed or fail independently
-	Drained     Kind = 13 // a leaving node has handed off all its blocks
+	Drained     Kind = 13 // records that a leaving node has handed off all its blocks
 	Tick        Kind = 14 // advances log time, which expires leases
 	JobSubmit   Kind = 15 // creates a job, or moves it to another gateway
 	JobAttempt  Kind = 16 // starts a queued job in the given slots
-	JobFail     Kind = 17 // an attempt failed for external reasons; requeues or fails the job
+	JobFail     Kind = 17 // an attempt failed for a reason outside the query; requeues or fails the job
 	JobEnd      Kind = 18 // ends a job as done, failed or canceled
 	JobCommit   Kind = 19 // commits the attempt's files and marks the job as done
 
 	// The following entries are for continuous jobs. Each has a field that older servers do not
-	// know, so that those servers stop instead of diverging.
+	// know, so that those servers stop instead of letting their state diverge.
 	StreamCreate Kind = 20
 	StreamWant   Kind = 21 // runs, pauses or drains a job
 	StreamDrop   Kind = 22 // removes a job and its files
@@ -46,9 +46,10 @@ const (
 	Room Kind = 27 // reports whether a node's disk is full; has a field that older servers do not know
 	Zone Kind = 28 // sets a node's zone; has a field that older servers do not know
 
-	// StreamAdmit is a conditional StreamReplace or, if it names no job, a conditional
-	// StreamCreate. It is rejected if another job has changed since the proposer checked the jobs'
-	// files for conflicts. Like the kinds above, it has a field that older servers do not know.
+	// StreamAdmit is a conditional StreamReplace. If it names no job, it is a conditional
+	// StreamCreate instead. It is rejected if another job has changed since the proposer checked
+	// the jobs' files for conflicts. Like the kinds above, it has a field that older servers do not
+	// know.
 	StreamAdmit Kind = 29
 
 	// Latest is the highest kind that this version can decode. A server must stop at an unknown
@@ -68,11 +69,11 @@ type Entry struct {
 	Kind   Kind
 	Time   int64  // proposer's clock in Unix microseconds; unchanged on retries
 	Client uint64 // identifies retries, together with Seq; 0 if the entry is never retried
-	Seq    uint64 // sequence number, starting at 1; within dedup.Window of the client's oldest pending request
+	Seq    uint64 // sequence number, from 1; must be within dedup.Window of the client's oldest pending request
 
 	Cluster     ID     // for Found, the new cluster ID; for Join, the node's previous cluster, if any
 	Node        ID     // for Join through Evict, the node; for Files, the server that opens a lease, if any
-	Incarnation uint64 // incarnation of Node, for Join, Ready, MarkDown, MarkUp and Files
+	Incarnation uint64 // incarnation of the node in the Node field; used by Join, Ready, MarkDown, MarkUp and Files
 	Name        string // name of the node, setting or token, or the job's user
 	Addr        string // used by Join
 	Gossip      string
@@ -81,7 +82,7 @@ type Entry struct {
 	Value string   // setting value, token role, query text, or reason why a job or attempt ended
 	Hash  [32]byte // hash of the token's secret
 
-	Files namespace.Entry // its Time, Client and Seq fields override those of this entry, except in a JobCommit
+	Files namespace.Entry // its Time, Client and Seq fields override the outer entry's fields, except in a JobCommit
 	Held  BlockHolders    // holders of the blocks; in a batch, also the default node list for the batch's entries
 	Batch []Entry         // entries of kind Files
 

@@ -26,7 +26,7 @@ type Job struct {
 	Attempt  uint64   // index of the entry that started the latest attempt; 0 if none
 	Attempts int      // number of attempts so far
 	Slots    []Holder // server for each slot of the running attempt
-	Failed   []int64  // log times of the most recent external failures
+	Failed   []int64  // log times of the most recent failures that the query did not cause
 	Avoid    []Holder // servers that caused the last attempt to fail
 
 	Submitted, Began, Ended int64  // log times in microseconds; 0 if not reached yet
@@ -64,12 +64,13 @@ const (
 	MaxText           = 4096   // maximum stored length of a query or a reason, in bytes
 	maxOpenJobs       = 1000   // queued and running jobs
 	maxEndedJobs      = 1000   // finished jobs that are retained
-	maxEndedAtPeak    = 10_000 // hard limit on finished jobs, including those retained for endedJobSpan
-	maxRecentFailures = 5      // external failures allowed within failedSpan
+	maxEndedAtPeak    = 10_000 // hard limit on finished jobs, including jobs that are retained for endedJobSpan
+	maxRecentFailures = 5      // number of failures not caused by the query that are allowed within failedSpan
 	failedSpan        = int64(time.Minute / time.Microsecond)
-	// Limit on all attempts, in case the job crashes its servers.
-	maxAttempts  = 20
-	endedJobSpan = int64(2 * time.Minute / time.Microsecond) // how long jobs beyond maxEndedJobs are retained
+	// maxAttempts limits the total number of attempts, in case the job crashes its servers.
+	maxAttempts = 20
+	// how long finished jobs in excess of maxEndedJobs are retained
+	endedJobSpan = int64(2 * time.Minute / time.Microsecond)
 	maxAvoided   = MaxSlots
 )
 
@@ -168,9 +169,9 @@ func (s *State) applyJob(e Entry) error {
 }
 
 // serversToAvoid returns the servers that a job's next attempt should avoid. These are the servers
-// that caused this attempt to fail. As long as other servers remain, the list also includes those
-// that caused recent failures. Without this, the job could use up its attempts alternating between
-// two dead servers before either is detected.
+// that caused this attempt to fail. The list also includes servers that caused other recent
+// failures, as long as some servers remain available. Without this, the job could use up its
+// attempts by alternating between two dead servers before either is detected as dead.
 func (s *State) serversToAvoid(j *Job, suspects []Holder) []Holder {
 	suspects = suspects[:min(len(suspects), maxAvoided)]
 	if n := len(j.Failed); n == 0 || s.logTime-j.Failed[n-1] >= failedSpan {
@@ -201,7 +202,7 @@ func (s *State) submitJob(e Entry) error {
 	case known && old.Status.HasEnded():
 		return nil // the client will see the job's outcome
 	case e.Stream != 0 && !s.isDriver(e.Stream, e.Servers[0]):
-		return refuse(ErrAttempt, "this epoch's continuous job has moved to another server")
+		return refuse(ErrAttempt, "the continuous job that started this epoch has moved to another server")
 	case known && old.Attempts >= maxAttempts:
 		j := *old
 		s.endJob(&j, Failed, fmt.Sprintf(gatewayLostFormat, j.Attempts), 0)
@@ -210,7 +211,7 @@ func (s *State) submitJob(e Entry) error {
 		j := *old
 		j.Gateway, j.Status, j.Slots = e.Servers[0], Queued, nil // invalidates any earlier attempt
 		if old.Gateway != j.Gateway {
-			j.Avoid = []Holder{old.Gateway} // the client could not reach the old gateway
+			j.Avoid = []Holder{old.Gateway} // avoid the old gateway, which the client could not reach
 		}
 		s.putJob(&j)
 		return nil
@@ -249,10 +250,10 @@ func (s *State) putJob(j *Job) {
 	}
 }
 
-// endJob ends job j. If too many finished jobs are retained, it drops those that ended first. A job
-// that is dropped too early would run again if its client retried. Jobs are therefore dropped by
-// end time rather than submission order, and are kept long enough for a briefly disconnected
-// client.
+// endJob ends job j. If too many finished jobs are retained, it drops the jobs that ended first. A
+// job that is dropped too early would run again if its client retried. Jobs are therefore dropped
+// by end time rather than submission order, and are kept long enough for a briefly disconnected
+// client to come back.
 func (s *State) endJob(j *Job, status JobStatus, reason string, rows int64) {
 	j.Status, j.Slots, j.Avoid, j.Ended, j.Reason, j.Rows = status, nil, nil, s.logTime, Truncate(reason), rows
 	s.putJob(j)

@@ -196,7 +196,7 @@ func TestJobAvoids(t *testing.T) {
 	}{
 		{2, 1, on(2)},
 		{3, 2, on(3, 2)},
-		{1, 3, on(1)}, // otherwise no server would remain
+		{1, 3, on(1)}, // avoiding more servers would leave none
 		{2, 3 + failedSpan, on(2)},
 	} {
 		c.do(Entry{
@@ -244,8 +244,8 @@ func TestJobsForgotten(t *testing.T) {
 	}
 }
 
-// TestJobsKept checks that more jobs are retained when many end quickly, for as long as a client
-// might be disconnected.
+// TestJobsKept checks that extra finished jobs are retained when many jobs end in quick succession.
+// They must be kept for as long as a client might be disconnected.
 func TestJobsKept(t *testing.T) {
 	c := newCluster(t)
 	count := func(from, to int, each int64) (n int) {

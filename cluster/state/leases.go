@@ -6,8 +6,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// recordLeaseOwner records the server that opened a lease, if any, and drops the owners of ended
-// leases.
+// recordLeaseOwner records which server opened a lease, if a server did. It also drops the owner
+// records of leases that have ended.
 func (s *State) recordLeaseOwner(e Entry) {
 	if e.Files.Kind != namespace.LeaseOpen || e.Node.IsZero() {
 		return
@@ -22,8 +22,8 @@ func (s *State) recordLeaseOwner(e Entry) {
 	s.owners = txn.Map()
 }
 
-// endLostLeases ends the leases of servers that are down, evicted or restarted. Their blocks will
-// never be committed, so there is no need to wait for the leases to expire.
+// endLostLeases ends the leases of servers that are down, evicted or restarted. The blocks written
+// under those leases will never be committed, so there is no need to wait for the leases to expire.
 func (s *State) endLostLeases() {
 	var ended []namespace.Entry
 	owners := s.owners

@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// TestLeasesOfServers checks that a server's leases, and no others, end when it goes down or
-// restarts, including after a restore from a snapshot.
+// TestLeasesOfServers checks that when a server goes down or restarts, its leases end and other
+// leases do not. This must also hold after the state is restored from a snapshot.
 func TestLeasesOfServers(t *testing.T) {
 	for name, tc := range map[string]struct {
 		then Entry

@@ -127,7 +127,7 @@ func (s *State) join(e Entry, old *Node, known bool) error {
 		}
 	}
 	if e.Incarnation > n.Incarnation {
-		n.Drained = false // the new incarnation must verify the handoff again
+		n.Drained = false // the new incarnation must verify again that its blocks were handed off
 	}
 	n.Name, n.Incarnation, n.Addr, n.Gossip, n.HTTP, n.Slots = e.Name, e.Incarnation, e.Addr, e.Gossip, e.HTTP,
 		max(0, min(e.Slots, maxNodeSlots))

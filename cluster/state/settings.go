@@ -13,7 +13,7 @@ import (
 const LogLevelSetting = "log_level"
 
 // lastBackupSetting is the name of the setting that holds the time of the last complete backup, in
-// Unix microseconds. Clients record it, and users cannot set it.
+// Unix microseconds. Clients record the value; users cannot set it directly.
 const lastBackupSetting = "last_backup"
 
 // RecordBackup returns the entry that records a complete backup.
@@ -21,8 +21,8 @@ func RecordBackup(at time.Time) Entry {
 	return Entry{Kind: Set, Name: lastBackupSetting, Value: strconv.FormatInt(at.UnixMicro(), 10)}
 }
 
-// RecordsBackup reports whether entry e records a backup. Any client that may read all files may
-// propose such an entry.
+// RecordsBackup reports whether entry e records a backup. Such an entry may be proposed by any
+// client that is allowed to read all files.
 func (e Entry) RecordsBackup() bool { return e.Kind == Set && e.Name == lastBackupSetting }
 
 // LastBackup returns the time of the last complete backup, or the zero time if none was recorded.

@@ -20,7 +20,8 @@ import (
 //   - Format 5 adds the list of nodes with full disks, and is required while any disk is full.
 //   - Format 6 adds zones, and is required while any node has one.
 //
-// Snapshot writes the lowest sufficient format, starting at 3, so that older servers can read it.
+// The Snapshot method writes the oldest format that can hold the state, but at least format 3, so
+// that older servers can read the snapshot.
 const snapshotFormat = 6
 
 // A snapshot is a sequence of CBOR items: a header, the nodes, the tokens, the settings, the
@@ -98,7 +99,7 @@ type (
 		Key                     ID
 		User, Text              string
 		Width                   int
-		Gateway                 []byte // encoded like BlockHolders.Nodes, as are Slots and Avoid
+		Gateway                 []byte // encoded like BlockHolders.Nodes; so are the Slots and Avoid fields
 		Status                  JobStatus
 		Attempt                 uint64
 		Attempts                int
@@ -291,7 +292,7 @@ func (s *State) restoreFull(dec *cbor.Decoder) (streamed bool, err error) {
 	for _, id := range item.Nodes {
 		n, ok := s.Node(id)
 		if !ok {
-			return false, errors.New("an unknown node is marked as full")
+			return false, errors.New("an unknown node is marked as having a full disk")
 		}
 		with := *n
 		with.DiskFull = true

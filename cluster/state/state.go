@@ -17,7 +17,7 @@ import (
 // State is the state of a cluster at one log index. It is immutable and safe for concurrent use.
 type State struct {
 	index    uint64
-	changed  uint64 // index of the last entry other than a Tick; not in snapshots
+	changed  uint64 // index of the last entry other than a Tick; not stored in snapshots
 	logTime  int64  // latest time of any entry, in microseconds
 	cluster  ID
 	epoch    uint64
@@ -34,8 +34,9 @@ type State struct {
 	jobsOver persistent.Map[*Job]   // finished jobs other than epochs, by end time
 
 	streams  persistent.Map[*ContinuousJob] // keyed by ID
-	streamed bool                           // a continuous job has existed at some point
-	epochs   persistent.Map[[]uint64]       // per continuous job, the sorted IDs of retained finished epochs
+	streamed bool                           // set once the cluster has had a continuous job
+	// for each continuous job, the sorted IDs of the finished epochs that are retained
+	epochs persistent.Map[[]uint64]
 }
 
 // An ID identifies a node or a cluster. It consists of 128 random bits and is never reused.
@@ -68,11 +69,11 @@ type NodeStatus uint8
 // Node statuses. There is no status for a node that gossip suspects, because suspicion is local to
 // each observer.
 const (
-	Pending NodeStatus = 1 // has joined and follows the log, but does not count as active yet
+	Pending NodeStatus = 1 // the node has joined and follows the log, but is not active yet
 	Active  NodeStatus = 2
-	Leaving NodeStatus = 3 // gets no new work, and is evicted once its blocks are handed off
+	Leaving NodeStatus = 3 // the node gets no new work, and is evicted once it has handed off its blocks
 	Down    NodeStatus = 4 // declared dead by the leader; the ring is unchanged
-	Evicted NodeStatus = 5 // can never rejoin under this ID
+	Evicted NodeStatus = 5 // the node can never rejoin under this ID
 )
 
 var statusNames = []string{"", "pending", "active", "leaving", "down", "evicted"}
@@ -89,15 +90,15 @@ type Node struct {
 	ID           ID
 	Name         string // user-assigned; unique among nodes that are neither down nor evicted
 	Status       NodeStatus
-	AskedToLeave bool   // set once the node is asked to leave, and stays set whatever its Status
+	AskedToLeave bool   // set once the node is asked to leave; stays set even if the Status field changes
 	Drained      bool   // the node is leaving and has handed off its blocks
-	OnRing       bool   // the node owns ring positions, because it was once active and has not been evicted
+	OnRing       bool   // whether the node owns ring positions; true from its first activation until its eviction
 	Incarnation  uint64 // incremented at each start
 	Addr         string // host:port of the gRPC endpoint
 	Gossip       string
 	HTTP         string
 	DiskFull     bool   // the node last reported that its disk is full
-	Zone         string // replicas are spread across zones; "" if unset
+	Zone         string // the node's failure domain, or "" if unset; replicas are spread across zones
 	Slots        int    // concurrent tasks per query stage; 0 if not reported
 	Joined       uint64 // index of the entry that added the node
 	Since        int64  // log time of the last status change, in microseconds
@@ -119,8 +120,8 @@ func New() *State {
 // Index returns the index of the last applied entry, or 0 if there is none.
 func (s *State) Index() uint64 { return s.index }
 
-// Changed returns the index of the last entry that did more than advance the log time. A state that
-// includes that entry is up to date for reads. Changed is never greater than Index.
+// Changed returns the index of the last entry that did more than advance the log time. Any state
+// that includes that entry is recent enough to serve reads. Changed is never greater than Index.
 func (s *State) Changed() uint64 { return s.changed }
 
 // Time returns the log time in Unix microseconds.
@@ -163,7 +164,7 @@ func nameKey(name string, id ID) []byte { return append(append([]byte(name), 0),
 func (s *State) Setting(name string) (string, bool) { return s.settings.Get([]byte(name)) }
 
 // SameMembers reports whether the two states have the same nodes and settings. It may return false
-// negatives.
+// even if they are the same.
 func (s *State) SameMembers(other *State) bool {
 	return s.nodes == other.nodes && s.settings == other.settings && s.epoch == other.epoch
 }

@@ -55,7 +55,7 @@ func (c *cluster) join(n byte, incarnation uint64) Result {
 func TestNodes(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
-		script []Entry // entries for node 1, in incarnation 1 by default
+		script []Entry // the entries to apply for node 1; the incarnation defaults to 1
 		want   NodeStatus
 		ring   bool
 		err    error // result of the last entry
@@ -309,8 +309,8 @@ func TestHolders(t *testing.T) {
 	}
 }
 
-// TestNeeded checks that the required number of replicas follows the number of nodes, including
-// restarting ones.
+// TestNeeded checks that the required number of replicas depends on the number of nodes, including
+// nodes that are restarting.
 func TestNeeded(t *testing.T) {
 	c := newCluster(t)
 	needed := func(want int, when string) {
@@ -336,7 +336,7 @@ func TestNeeded(t *testing.T) {
 }
 
 // TestFull checks that a node with a full disk lowers the required number of replicas just as a
-// down node does, but never to a single replica.
+// down node does, but never lowers it to a single replica.
 func TestFull(t *testing.T) {
 	c := newCluster(t)
 	needed := func(want int, when string) {

@@ -10,8 +10,8 @@ import (
 const UserSlotsSetting = "user_slots"
 
 // UserSlots returns the number of slots that a user's queries may use concurrently, or 0 if there
-// is no limit. A limit for the user takes precedence over one for the role, which takes precedence
-// over the general limit.
+// is no limit. The most specific limit applies: first the user's limit, then the role's limit, and
+// then the general limit.
 func (s *State) UserSlots(user string) int {
 	value, set := s.Setting(UserSlotsSetting)
 	if !set {
@@ -19,7 +19,7 @@ func (s *State) UserSlots(user string) int {
 	}
 	limits, err := parseUserSlots(value)
 	if err != nil {
-		return 0 // possibly the syntax of a later version
+		return 0 // the value may use a syntax that a later version introduced
 	}
 	if n, ok := limits[user]; ok {
 		return n

@@ -1,11 +1,11 @@
 package state
 
-// WithOnlyServer returns the state from which one server continues after a majority is permanently
-// lost. The cluster and the server both get new IDs, and the server is placed on the ring. If the
-// lost servers come back, they can neither reach the server by its old ID nor join the new cluster.
-// All old IDs are evicted, which ends their leases and unassigns their continuous jobs. The change
-// counts as one additional entry, although no log contains it. The entry has the given time, in
-// microseconds.
+// WithOnlyServer returns the state in which one server continues alone after a majority of the
+// servers has been permanently lost. The cluster and the server both get new IDs, and the server is
+// placed on the ring. If the lost servers come back, they can neither reach the server by its old
+// ID nor join the new cluster. All old IDs are evicted, which ends their leases and unassigns their
+// continuous jobs. The change counts as one additional entry, although no log contains it. The
+// entry has the given time, in microseconds.
 func (s *State) WithOnlyServer(cluster, before, now ID, at int64) *State {
 	next := *s
 	next.index++
@@ -25,7 +25,8 @@ func (s *State) WithOnlyServer(cluster, before, now ID, at int64) *State {
 		nodes.Set(n.ID[:], &n)
 	}
 	heir.ID, heir.Status, heir.Since, heir.Joined = now, Pending, next.logTime, next.index
-	heir.OnRing, heir.AskedToLeave, heir.Drained = true, false, false // no need to wait for blocks that no server has
+	// the server need not wait for blocks that are missing from all servers
+	heir.OnRing, heir.AskedToLeave, heir.Drained = true, false, false
 	nodes.Set(now[:], &heir)
 	next.nodes = nodes.Map()
 	next.names = next.names.With(nameKey(heir.Name, now), now)

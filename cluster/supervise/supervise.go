@@ -18,19 +18,19 @@ type View struct {
 	Nodes   []*state.Node
 	Servers []Server               // the Raft configuration
 	Dead    map[state.ID]time.Time // when gossip first reported each node as dead
-	// Refused records when each node started refusing connections. A refusal means that the node's
-	// process has exited.
+	// Refused records the time at which each node started refusing connections. A refused
+	// connection means that the node's process has exited.
 	Refused map[state.ID]time.Time
 	// Behind contains the nodes that are too far behind in the log to become voters, or that do not
 	// respond.
 	Behind map[state.ID]bool
-	// Full contains the nodes whose disks are full. Entries for other nodes matter only if this
-	// node's disk is full.
+	// Full contains the nodes whose disks are full. The disks of other nodes matter only if this
+	// node's own disk is full.
 	Full map[state.ID]bool
-	// Drained contains the nodes that should not lead if another node can.
+	// Drained contains the nodes that should not be the leader if another node can take that role.
 	Drained map[state.ID]bool
-	// Skip contains the nodes for which a step failed recently, so that steps for other nodes can
-	// run.
+	// Skip contains the nodes for which a step failed recently. They are skipped, so that steps for
+	// other nodes can run.
 	Skip map[state.ID]bool
 
 	Voters     int           // maximum number of voters
@@ -38,8 +38,8 @@ type View struct {
 	EvictAfter time.Duration // additional time until a node that is down is evicted
 }
 
-// RefusedAfter is how long a node must refuse connections before it is marked down. Its process has
-// certainly exited, but may be restarting.
+// RefusedAfter is how long a node must refuse connections before it is marked down. The process of
+// such a node has certainly exited, but it may be restarting.
 const RefusedAfter = 500 * time.Millisecond
 
 // Server is a member of the Raft configuration.
@@ -87,7 +87,7 @@ func nextLiveness(v View) (Step, bool) {
 	for _, n := range v.Nodes {
 		since, dead := v.Dead[n.ID]
 		gone, refused := v.Refused[n.ID]
-		silent := v.Now.Sub(since) // measured only within this leader's term, which excludes cluster-wide outages
+		silent := v.Now.Sub(since) // measured only within this leader's term, so that cluster-wide outages do not count
 		switch {
 		case n.Status == state.Evicted || n.ID == v.Self || v.Skip[n.ID]:
 		case n.Status != state.Down && dead && silent >= v.DownAfter:

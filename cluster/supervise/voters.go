@@ -7,8 +7,8 @@ import (
 )
 
 // votersWanted returns the desired number of voters for a number of servers. The result is always
-// odd, because an even number tolerates no additional failures. In particular, two servers have one
-// voter, because two voters could not tolerate any failure.
+// odd, because an even number of voters tolerates no more failures than the next lower odd number.
+// In particular, two servers have one voter, because two voters could not tolerate any failure.
 func votersWanted(servers, maxVoters int) int {
 	n := 1
 	for _, k := range []int{3, 5} {

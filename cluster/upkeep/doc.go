@@ -5,14 +5,16 @@
 //
 // # Removing replicas
 //
-// A server deletes a replica that belongs elsewhere only if no server is joining or leaving, and
-// each of the block's owners has just confirmed its own replica by reading it from disk in the same
-// ring epoch. A server deletes nothing while it is confirming replicas, so two servers cannot each
-// rely on the other's replica. A leaving server first verifies all its blocks in the same way.
+// A server deletes a replica that belongs elsewhere only under two conditions. First, no server may
+// be joining or leaving. Second, each of the block's owners must have just confirmed its own
+// replica, by reading it from disk in the same ring epoch. A server deletes nothing while it is
+// confirming replicas, so two servers cannot each rely on the other's replica. A leaving server
+// first verifies all its blocks in the same way.
 //
 // A server deletes an unreferenced replica once the replica's lease has ended and the leader has
-// confirmed that no entry references the block and no reader has an older pin. For blocks found at
-// startup, all leases that were open at that time must have ended.
+// approved the deletion. The leader checks that no entry references the block and that no reader
+// has an older pin. For blocks found at startup, all leases that were open at that time must have
+// ended.
 //
 // A pin is the lowest log index at which a session has a file open. The leader keeps pins in memory
 // for a minute, and readers renew them every 20 seconds. A new leader allows no deletions for a
@@ -21,8 +23,8 @@
 // that hour.
 //
 // Deleted blocks stay in the trash for a while. Small blocks are reclaimed when their segment is
-// compacted, which happens once it is full, or once it reaches 8 MB and less than an eighth of it
-// is live.
+// compacted, which happens once the segment is full, or once it reaches 8 MB and less than an
+// eighth of its data is live.
 //
 // # Repair
 //
@@ -35,6 +37,6 @@
 // Raft log. The server records this in the log within a second (a Room entry), and then counts as
 // down for writes. With one full disk out of three, two replicas suffice, but full disks never
 // reduce the requirement below two. The disk accepts blocks again once it has 25% more free space
-// than the minimum. Room entries are not written until all servers support them, and until then one
-// full disk out of three blocks all writes.
+// than the minimum. Room entries are not written until all servers support them. Until then, a
+// single full disk in a three-server cluster prevents all writes.
 package upkeep

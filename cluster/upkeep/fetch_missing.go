@@ -18,7 +18,7 @@ const parallelFetches = 4
 
 // fetchMissing fetches the missing blocks, subject to the rate limit, and returns the number still
 // missing. It stops early if the membership changes, since other blocks may then be more urgent. It
-// also stops if Wake is called after the time wakeFrom.
+// also stops if Wake is called after the time given by wakeFrom.
 func (u *Upkeep) fetchMissing(f *inventory, wakeFrom time.Time) int {
 	ask := u.lost.withoutLost(f.state, f.missing)
 	f.lost = len(f.missing) - len(ask)
@@ -82,8 +82,8 @@ func (u *Upkeep) fetchMissing(f *inventory, wakeFrom time.Time) int {
 	return len(f.missing) - got
 }
 
-// isOvertaken reports whether more urgent work should interrupt the fetching of the blocks that are
-// missing in state s.
+// isOvertaken reports whether more urgent work has come up since state s, so that fetching the
+// blocks missing in that state should be interrupted.
 func (u *Upkeep) isOvertaken(s *state.State, wakeFrom time.Time) bool {
 	return u.ctx.Err() != nil || !u.cfg.Log.State().SameMembers(s) || len(u.wake) > 0 && time.Now().After(wakeFrom)
 }
@@ -98,7 +98,8 @@ func (u *Upkeep) fetchBlock(b namespace.Block) error {
 		return err
 	}
 	err := u.cfg.Store.FetchCopy(ctx, blocks.WriteHeader{}, b, nil)
-	if errors.Is(err, blocks.ErrNoCopy) { // terabytes of lost blocks must not delay recoverable ones
+	// lost blocks, which may amount to terabytes, must not delay blocks that can be fetched
+	if errors.Is(err, blocks.ErrNoCopy) {
 		u.repairPace.refund(int64(b.Length))
 	}
 	return err

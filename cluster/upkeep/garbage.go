@@ -23,9 +23,9 @@ type garbage struct {
 // maxFreed is the maximum number of blocks in one request to the leader.
 const maxFreed = 16 << 10
 
-// collectGarbage deletes blocks that are unreferenced, can no longer be committed because their
-// lease has ended, and have no readers according to the leader. It reports whether any blocks
-// remain that may become collectable later.
+// collectGarbage deletes a block if it is unreferenced, its lease has ended so that it can no
+// longer be committed, and the leader reports that it has no readers. The result reports whether
+// any of the remaining blocks may become collectable later.
 func (u *Upkeep) collectGarbage(f *inventory) bool {
 	g := &u.garbage
 	open := map[uint64]bool{}

@@ -12,7 +12,7 @@ import (
 // occasionally or after a membership change, rather than in every round. It is not safe for
 // concurrent use.
 type lostBlocks struct {
-	state   *state.State // the cluster state whose members were queried, or nil
+	state   *state.State // the cluster state at the time of the last search, or nil
 	ids     map[namespace.BlockID]bool
 	retryAt time.Time // when to retry even if the membership is unchanged
 }
@@ -32,8 +32,8 @@ func (l *lostBlocks) withoutLost(s *state.State, list []namespace.Block) []names
 	return ask
 }
 
-// recordLost records blocks that no server has. They are retried after 20 times the duration of the
-// failed search.
+// recordLost records blocks that no server has. The search for them is retried after a delay that
+// is 20 times as long as the failed search took.
 func (l *lostBlocks) recordLost(ids []namespace.BlockID, took time.Duration) {
 	for _, id := range ids {
 		l.ids[id] = true

@@ -9,8 +9,9 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// TestLost checks that lost blocks are retried only after a membership change or after 20 times the
-// duration of the failed search. Other blocks must be fetched immediately.
+// TestLost checks that the search for lost blocks is retried only after a membership change, or
+// after a delay that is 20 times as long as the failed search took. Other blocks must be fetched
+// immediately.
 func TestLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, _ := state.Apply(state.New(), 1, state.Entry{Kind: state.Found, Cluster: state.ID{1}})

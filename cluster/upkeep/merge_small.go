@@ -35,8 +35,8 @@ func (m mergeResult) isFutile(n int) bool {
 	return m.blocks <= n && n < m.blocks+mergeThreshold
 }
 
-// mergeAll receives cluster states and merges the small blocks of the files in each. It runs in its
-// own goroutine, because merging can take a long time.
+// mergeAll receives cluster states and merges the small blocks of the files in each state. It runs
+// in its own goroutine, because merging can take a long time.
 func (u *Upkeep) mergeAll() {
 	tried := map[uint64]mergeResult{} // keyed by file ID
 	for {

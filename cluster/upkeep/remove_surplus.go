@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/placement"
 )
 
-// Limits for one block query to another server, which may have to read all the blocks from disk.
+// These constants limit a single block query to another server, because that server may have to
+// read all the blocks from disk.
 const (
 	maxAsked      = 1000
 	maxAskedBytes = 256 << 20
@@ -37,7 +38,7 @@ func (u *Upkeep) removeSurplus(f *inventory) bool {
 		}
 		done, err := u.local.FreeIf(func() bool { return u.cfg.Log.State().SameMembers(f.state) }, drop...)
 		if !done {
-			return true // the membership changed, so the confirmed holders may be leaving
+			return true // the membership changed, so the servers that confirmed their replicas may be leaving
 		}
 		u.cfg.Logger.Info("removed local replicas of blocks that belong on other servers", zap.Int("blocks", len(drop)),
 			zap.Error(err))
@@ -105,8 +106,8 @@ type drainedBlocks struct {
 	confirmed map[namespace.BlockID]bool
 }
 
-// confirmedBlocks returns the blocks that at least minOwners owners have verified on disk. To save
-// I/O, a block is read from disk only if enough owners claim to have it.
+// confirmedBlocks returns the blocks that have been verified on disk by at least minOwners of their
+// owners. To save I/O, a block is read from disk only if enough owners claim to have it.
 func (u *Upkeep) confirmedBlocks(
 	f *inventory, list []namespace.Block, owners func(namespace.Block) []state.ID, minOwners int,
 ) []namespace.Block {
@@ -140,7 +141,7 @@ func (u *Upkeep) countHolders(
 			bytes += int64(list[n].Length)
 			n++
 		}
-		// Rate-limit verification, which reads as much data as a repair.
+		// Rate-limit the verification, because it reads as much data as a repair does.
 		if verify && u.repairPace.wait(u.ctx, bytes) != nil {
 			return
 		}
@@ -162,7 +163,7 @@ func (u *Upkeep) countHolders(
 }
 
 // freeBlocks deletes blocks. Success is logged only at debug level, because shipping a log line
-// creates garbage blocks, which would cause another log line.
+// creates garbage blocks, and deleting those would produce another log line.
 func (u *Upkeep) freeBlocks(what string, ids []namespace.BlockID) {
 	if len(ids) == 0 {
 		return

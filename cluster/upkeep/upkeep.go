@@ -29,13 +29,13 @@ type Config struct {
 	Self  state.Holder
 	Log   Log
 	Store *blocks.ReplicatedStore
-	// MayFree asks the leader which blocks no log entry or reader can still need. The blocks must
-	// be unreferenced in the state at the given index.
+	// MayFree asks the leader which blocks are no longer needed by any log entry or reader. The
+	// blocks must be unreferenced in the state at the given index.
 	MayFree func(ctx context.Context, ids []namespace.BlockID, index uint64) ([]bool, error)
 	// ReportDrained reports to the cluster that this leaving server has handed off all its blocks.
 	ReportDrained func(ctx context.Context) error
 	// Fatal is called once if a disk write fails and leaves the disk's contents unknown. The
-	// process must exit, and recovers the actual contents when it restarts.
+	// process must then exit. It finds out the actual contents when it restarts.
 	Fatal func(error)
 	// Merge merges the small blocks of a file. If nil, files are not merged.
 	Merge func(ctx context.Context, name string) error
@@ -133,8 +133,8 @@ func (u *Upkeep) Wake() {
 	}
 }
 
-// InitialCopyDone returns a channel that is closed once this server, for the first time since
-// startup, has all the blocks that it owns. Blocks that no server has are ignored.
+// InitialCopyDone returns a channel that is closed the first time after startup that this server
+// has all the blocks that it owns. Blocks that no server has are ignored.
 func (u *Upkeep) InitialCopyDone() <-chan struct{} { return u.initialCopyDone }
 
 // Status is the result of the last upkeep round.
@@ -153,7 +153,7 @@ func (u *Upkeep) Status() Status {
 }
 
 // run executes rounds until the Upkeep is closed. A round starts immediately after a membership
-// change or Wake, and periodically while the log is changing or work remains.
+// change or a call to Wake, and periodically while the log is changing or work remains.
 func (u *Upkeep) run() {
 	var last *state.State
 	again := false // the last round left work unfinished
@@ -203,15 +203,15 @@ func (u *Upkeep) run() {
 }
 
 // ringPause returns the minimum time between two placement computations. It grows with the number
-// of members, because in a large cluster the computation is more expensive and more members change
-// at the same time.
+// of members, because a large cluster makes the computation more expensive and has more
+// simultaneous membership changes.
 func ringPause(s *state.State) time.Duration {
 	return time.Duration(s.NodeCount()) * 100 * time.Microsecond
 }
 
-// minPause returns the minimum time between two rounds, even after Wake, so that inventories use at
-// most 5% of a core. It is based on the fastest recent round, so that a brief stall of the machine
-// does not cause a long pause.
+// minPause returns the minimum time between two rounds, which applies even after a call to Wake.
+// The pause limits inventories to 5% of a core. It is based on the fastest recent round, so that a
+// brief stall of the machine does not cause a long pause.
 func (u *Upkeep) minPause() time.Duration { return min(20*slices.Min(u.roundTimes[:]), time.Minute) }
 
 func (u *Upkeep) sleep(d time.Duration) bool {
@@ -240,8 +240,9 @@ func (u *Upkeep) runRound(s *state.State) bool {
 	u.reclaimSpace() // may free space for the blocks that are fetched next
 	left := u.fetchMissing(f, time.Now().Add(u.minPause()))
 	me, known := s.Node(u.cfg.Self.Node)
-	// Ignore states in which this server has not joined yet or is down, because it owns nothing in
-	// them. Blocks that no server has do not prevent this server from joining.
+	// Ignore states in which this server has not joined yet or is down, because the server owns no
+	// blocks in such a state. A block that is missing from all servers does not prevent this server
+	// from joining.
 	if known && me.Incarnation == u.cfg.Self.Incarnation && me.Status != state.Down && left == f.lost {
 		u.markInitialCopyDone()
 	}

@@ -135,7 +135,7 @@ func (d *disk) put(t *testing.T, h blocks.WriteHeader, b namespace.Block, data [
 }
 
 // TestCollect runs garbage collection repeatedly while the log advances. The block under test was
-// written at index 4, which is also where its lease was opened.
+// written at index 4, and its lease was opened at the same index.
 func TestCollect(t *testing.T) {
 	tick := state.Entry{Kind: state.Set, Name: "x", Value: "y"}
 	ended := inStore(namespace.Entry{Kind: namespace.LeaseClose, Lease: 5})
@@ -147,7 +147,7 @@ func TestCollect(t *testing.T) {
 	for _, tc := range []struct {
 		name      string
 		lease     uint64 // 0 if the block was fetched for a committed entry
-		late      int    // how many log entries the block's index is ahead of the initial state
+		late      int    // number of log entries by which the block's index is ahead of the initial state
 		restarted bool   // the server has restarted since the write
 		deny      int    // number of times that the leader denies the deletion
 		looks     looks
@@ -313,7 +313,7 @@ func TestElsewhere(t *testing.T) {
 }
 
 // TestNothingGivenUp checks that no surplus replica is deleted while a server is joining or
-// leaving, whatever other servers report.
+// leaving, regardless of what other servers report.
 func TestNothingGivenUp(t *testing.T) {
 	for name, moves := range map[string][]state.Entry{
 		"somebody joins":     {about(state.Join, 4)},
@@ -343,8 +343,8 @@ func TestNothingGivenUp(t *testing.T) {
 	}
 }
 
-// TestFilled checks that a new server considers its initial copy done only when the server appears
-// in the cluster state and has all the blocks that it owns in that state.
+// TestFilled checks that a new server considers its initial copying of blocks complete only when
+// the server appears in the cluster state and has all the blocks that it owns in that state.
 func TestFilled(t *testing.T) {
 	log := &copied{s: state.New()}
 	b, data := zeroBlock(1000)

@@ -82,7 +82,7 @@ func (c *Conn) NewStream(
 	if err != nil {
 		return nil, err
 	}
-	defer c.releaseDataConn(conn) // by the time this runs, streamCounter has counted the stream
+	defer c.releaseDataConn(conn) // by the time the deferred call runs, streamCounter has counted the stream
 	return conn.NewStream(ctx, desc, method, opts...)
 }
 

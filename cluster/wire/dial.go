@@ -24,9 +24,9 @@ const (
 	MaxRequest = 2 << 20
 )
 
-// Flow control windows in bytes, per call and per connection. They are fixed, because gRPC would
-// otherwise probe the bandwidth with each response, which costs both ends as much as a small
-// response.
+// Flow control windows in bytes, per call and per connection. The sizes are fixed, because gRPC
+// would otherwise probe the bandwidth with each response. Such a probe costs both ends as much as a
+// small response does.
 const (
 	callWindow = 4 << 20
 	connWindow = 16 << 20

@@ -41,7 +41,8 @@ const (
 	pingInterval   = 500 * time.Millisecond // minimum interval between pings of a responsive server
 	pingTimeout    = 5 * time.Second        // timeout for one ping
 	answerValidity = 3 * time.Second        // how long the result of a ping remains valid
-	// Silence is counted in short steps, so that a paused process does not blame its peers.
+	// Silence is measured in short steps, so that a process that was paused does not mistake the
+	// pause for silence from its peers.
 	silenceStep   = 100 * time.Millisecond
 	guardInterval = 250 * time.Millisecond // how often a long call is checked
 )
@@ -136,8 +137,8 @@ func (p *Pinger) HasAnswered(addr string) bool {
 	return one != nil && time.Since(one.answeredAt) < answerValidity
 }
 
-// WithSilenceGuard returns a context for a call to a server. Once maxSilence has passed, it polls
-// the isLost function, and cancels the context with ErrSilent if that function returns true. The
+// WithSilenceGuard returns a context for a call to a server. Once maxSilence has passed, the isLost
+// callback is polled. If the callback returns true, the context is canceled with ErrSilent. The
 // caller must call the returned stop function.
 func WithSilenceGuard(
 	ctx context.Context, maxSilence time.Duration, isLost func() bool,

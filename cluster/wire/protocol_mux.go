@@ -34,9 +34,9 @@ type Mux struct {
 }
 
 // NewMux returns a Mux that serves listener l until the Mux is closed. It rejects Raft connections
-// that are addressed to any node ID other than self. If conf is not nil, every connection starts
-// with a TLS handshake, and the allow function checks the peer's certificate to decide whether the
-// peer may use Raft.
+// that are addressed to a node ID other than the self argument. If conf is not nil, every
+// connection starts with a TLS handshake, and the allow callback checks the peer's certificate to
+// decide whether the peer may use Raft.
 func NewMux(l net.Listener, self [16]byte, conf *tls.Config, allow func(*tls.Conn) error) *Mux {
 	m := &Mux{l: l, self: self, tls: conf, allow: allow}
 	m.ctx, m.cancel = context.WithCancel(context.Background())

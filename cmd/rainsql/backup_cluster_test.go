@@ -14,7 +14,7 @@ import (
 )
 
 // TestRestoreCluster checks that a new cluster restores settings, tokens and jobs from a backup,
-// and that the jobs resume at the next row.
+// and that each job resumes at the first row that it had not read.
 func TestRestoreCluster(t *testing.T) {
 	t.Chdir(t.TempDir())
 	certs := makeCerts(t)
@@ -67,7 +67,7 @@ func TestRestoreCluster(t *testing.T) {
 	first(0, "backup", "saved")
 
 	second := start()
-	for range 5 { // give the restored files different IDs
+	for range 5 { // make sure that the restored files get different IDs than the originals
 		second(0, "fs", "put", "-f", "unrelated", "unrelated")
 		second(0, "fs", "rm", "unrelated")
 	}

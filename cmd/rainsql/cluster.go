@@ -85,8 +85,8 @@ func (f *clusterFlags) admin(cl *client.Client) *admin.Admin {
 	return &admin.Admin{Client: cl, Addrs: f.connect, Wait: f.wait, Out: f.std.printer()}
 }
 
-// with calls the run callback with a cluster client. If hasDeadline is set, --wait is the timeout
-// for the whole call. Otherwise, --wait limits only how long each RPC is retried.
+// with creates a cluster client and passes it to the given callback. If hasDeadline is set, --wait
+// is the timeout for the whole call. Otherwise, --wait limits only how long each RPC is retried.
 func (f *clusterFlags) with(
 	ctx context.Context, hasDeadline bool, run func(context.Context, *client.Client) error,
 ) error {
@@ -108,8 +108,8 @@ func (f *clusterFlags) with(
 	return f.explain(ctx, run(waiting, c))
 }
 
-// showWaiting prints a "waiting" message if standard error is a terminal and the returned done
-// function is not called within a second.
+// showWaiting prints a "waiting" message after one second, unless the returned function has been
+// called by then. It prints the message only if standard error is a terminal.
 func (f *clusterFlags) showWaiting() (done func()) {
 	if !stdio.IsTerminal(f.std.err) {
 		return func() {}
@@ -170,7 +170,7 @@ func (f *clusterFlags) client(perCall time.Duration) (*client.Client, error) {
 	return client.New(cfg), nil
 }
 
-// usesCluster reports whether a command that can run either locally or on a cluster should use a
+// usesCluster reports whether to use a cluster, for a command that can run either locally or on a
 // cluster. Flags take precedence over the environment, so --data overrides RAINSQL_CONNECT.
 func (f *clusterFlags) usesCluster(cmd *cobra.Command) (bool, error) {
 	given := func(name string) bool { return cmd.Flags().Changed(name) }

@@ -78,8 +78,8 @@ fi
 
 // registerCompletions registers completions for the flags and arguments of root and its
 // subcommands. It looks up flags by name, so all commands must already exist. Registering
-// completions takes longer than creating the commands, so it is called only for completion
-// requests.
+// completions takes longer than creating the commands, so this function is called only for
+// completion requests.
 func registerCompletions(root *cobra.Command, c *commonFlags) {
 	flags := map[string]cobra.CompletionFunc{
 		"format":   cobra.FixedCompletions(render.Names(), cobra.ShellCompDirectiveNoFileComp),

@@ -77,7 +77,7 @@ func TestDashboard(t *testing.T) {
 				t.Errorf("%s: no server gives %s", p.Title, names[0])
 			}
 			for _, found := range label.FindAllStringSubmatch(target.Expr+target.LegendFormat, -1) {
-				// Prometheus adds the instance label
+				// The instance label is not exported by the server; Prometheus adds it.
 				if name := found[1] + found[2] + found[3]; name != has && name != "instance" {
 					t.Errorf("%s: %s has no label %s", p.Title, names[0], name)
 				}

@@ -13,8 +13,8 @@ import (
 	"github.com/rainsql/rainsql/terminal/stdio"
 )
 
-// errDiffers is returned by fmt -d after it prints a diff. It results in exit status 1 with no
-// message.
+// errDiffers is returned by the command `rainsql fmt -d` after it prints a diff. The error results
+// in exit status 1 with no message.
 var errDiffers = errors.New("files differ")
 
 func newFmt(std streams) *cobra.Command {

@@ -147,7 +147,7 @@ func (f *fsFlags) runner(run fsAction) func(*cobra.Command, []string) error {
 
 // prepare validates the flags and fills in f.ops.
 func (f *fsFlags) prepare(cmd *cobra.Command) error {
-	// Fail now, rather than after an operation that may take hours.
+	// Validate the flags now, rather than failing after an operation that may take hours.
 	if err := cmp.Or(f.check(), stdio.CheckFormat(f.ops.Format)); err != nil {
 		return err
 	}

@@ -37,7 +37,7 @@ func makeCerts(t *testing.T) *identity.Bundle {
 	return certs
 }
 
-// serversWith is like servers, but calls the change function on each configuration before starting
+// serversWith is like servers, but passes each configuration to the given callback before starting
 // the server.
 func serversWith(t *testing.T, dir string, change func(*node.Config), names ...string) []string {
 	t.Helper()
@@ -190,8 +190,8 @@ func TestFileStoreOnCluster(t *testing.T) {
 	}
 }
 
-// TestFileStoreRoles checks that readers cannot write and that only admins can make servers read
-// their local files.
+// TestFileStoreRoles checks that readers cannot write and that only admins can make a server read
+// files from the server's own disk.
 func TestFileStoreRoles(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, args := range []string{

@@ -117,8 +117,8 @@ func TestFileStoreFolders(t *testing.T) {
 	}
 }
 
-// TestFileAndFolderOfOneName checks that fs get fails before copying anything if a name is both a
-// file and a directory, which a local file system cannot represent.
+// TestFileAndFolderOfOneName checks that fs get fails before copying anything if the store has a
+// file and a directory with the same name. A local file system cannot represent that.
 func TestFileAndFolderOfOneName(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, name := range []string{"d/a", "d/a/b/c"} {

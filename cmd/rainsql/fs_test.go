@@ -85,8 +85,8 @@ func TestFileStore(t *testing.T) {
 	}
 }
 
-// TestFileStoreDamage checks that errors identify the process that holds the store and the files
-// that are damaged.
+// TestFileStoreDamage checks that errors identify the process that has locked the store and the
+// files that are damaged.
 func TestFileStoreDamage(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(t.TempDir())

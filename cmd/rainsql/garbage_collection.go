@@ -16,8 +16,8 @@ const (
 	usualCollection = 100
 )
 
-// heapWatcher adjusts GOGC after each garbage collection. Nothing keeps a reference to it, so every
-// collection runs its finalizer.
+// heapWatcher adjusts GOGC after each garbage collection. Nothing keeps a reference to the watcher,
+// so its finalizer runs after every collection.
 type heapWatcher struct {
 	percent int
 	live    [1]metrics.Sample

@@ -180,8 +180,8 @@ func TestVersion(t *testing.T) {
 	}
 }
 
-// TestBashAlone checks that completion works without the bash-completion package, including after
-// words that bash splits at : and =.
+// TestBashAlone checks that completion works without the bash-completion package, even after a word
+// that bash splits at ":" or "=".
 func TestBashAlone(t *testing.T) {
 	bash, err := exec.LookPath("bash")
 	if err != nil {

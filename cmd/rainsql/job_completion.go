@@ -48,8 +48,8 @@ func completeSettings(_ *cobra.Command, args []string, _ string) (list []cobra.C
 	return list, cobra.ShellCompDirectiveNoFileComp
 }
 
-// completeOne completes a command's only argument with the candidates returned by the find
-// function.
+// completeOne completes a command's only argument with the candidates that the given callback
+// returns.
 func (f *clusterFlags) completeOne(
 	find func(context.Context, *client.Client) ([]cobra.Completion, error),
 ) cobra.CompletionFunc {

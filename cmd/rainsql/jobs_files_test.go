@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/server"
 )
 
-// TestJobsOfOneFile checks that if two jobs that write the same file are created concurrently
-// through different servers, only one of them is kept.
+// TestJobsOfOneFile concurrently creates two jobs through different servers. Both jobs write the
+// same file, and the test checks that only one of them is kept.
 func TestJobsOfOneFile(t *testing.T) {
 	t.Parallel()
 	addrs := serversWith(t, t.TempDir(), func(c *node.Config) {

@@ -51,7 +51,7 @@ func TestLogsOfFiles(t *testing.T) {
 		"odd":  "2026-01-01T12:00:00.000Z       n2 " + odd + ": no time at all\n",
 	}
 	for i, s := range []struct {
-		args, out, errs string // the out field lists the names of the expected lines
+		args, out, errs string // the field named out lists the names of the expected lines
 		code            int
 	}{
 		{args: "", out: "slow 0 1 3 2 4 9 odd"},
@@ -85,8 +85,8 @@ func TestLogsOfFiles(t *testing.T) {
 	}
 }
 
-// TestLogsOfFilesFollowed checks that lines appended to watched files are shown across a rotation,
-// regardless of their timestamps.
+// TestLogsOfFilesFollowed checks that lines appended to watched files are shown regardless of their
+// timestamps, even if the files are rotated.
 func TestLogsOfFilesFollowed(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -55,8 +55,8 @@ var loggers = []func(at time.Time, level, text string) string{
 }
 
 // TestRandomLogs checks that grep, logs and system.logs find exactly the lines that were written.
-// The logs are in ten formats on three servers and are rotated and compressed. One server's clock
-// is an hour behind.
+// The logs use ten formats, are spread over three servers, and are rotated and compressed. One
+// server's clock is an hour behind.
 func TestRandomLogs(t *testing.T) {
 	t.Parallel()
 	const each = 400

@@ -175,7 +175,7 @@ func TestPromptSession(t *testing.T) {
 	s.leaves(ctrlD)
 }
 
-// A paste redraws the screen only once, and a keystroke redraws only the part that changed.
+// Pasting text redraws the screen only once, and a keystroke redraws only the part that changed.
 func TestPromptPaste(t *testing.T) {
 	t.Parallel()
 	s := startPrompt(t, "", 80, 24)
@@ -359,7 +359,7 @@ func TestPromptPlain(t *testing.T) {
 		s.types("FROM './visits.csv'" + enter + "AGGREGATE count(*) AS n;" + enter)
 		s.prompted("│   4 │")
 		s.types("FROM './visits.csv'" + enter)
-		// the previous statement also left a continuation prompt
+		// wait for a new continuation prompt, since the previous statement also left one
 		s.until("statement that goes on", func(screen string) bool {
 			return strings.HasSuffix(screen, "\nrainsql> FROM './visits.csv'\n      ->")
 		})

@@ -98,9 +98,9 @@ func parsePairs(list []string, flag string) (map[string]string, error) {
 	return out, nil
 }
 
-// session creates a local or cluster session with the settings from the flags. When it has
-// finished, the caller must pass its error, or nil, to the returned done function. That function
-// closes the session and returns the error to show to the user.
+// session creates a local or cluster session with the settings from the flags. When the caller has
+// finished with the session, it must call the returned function with its error, or with nil. That
+// function closes the session and returns the error to show to the user.
 func (q *queryFlags) session(cmd *cobra.Command) (s *engine.Session, done func(error) error, err error) {
 	if err := q.commonFlags.check(); err != nil {
 		return nil, nil, err
@@ -195,7 +195,7 @@ func (q *queryFlags) run(cmd *cobra.Command) (err error) {
 		return q.runAll(ctx, s, h)
 	}
 	h.file, h.screen, h.outIsFile, h.table = q.out, false, true, nil
-	var stopped error // set if a continuous query was stopped; its output is kept
+	var stopped error // set if a continuous query was stopped; the query's output is kept
 	err = places.WriteFile(q.out, func(w io.Writer) error {
 		h.out = w
 		err := q.runAll(ctx, s, h)

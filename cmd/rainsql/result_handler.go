@@ -24,7 +24,7 @@ type resultHandler struct {
 	format    string
 	file      string                // output path from -o, if any
 	screen    bool                  // the output is a terminal
-	outIsFile bool                  // the output is a regular file, so progress cannot overlap it
+	outIsFile bool                  // the output is a regular file, so the progress line cannot interfere with it
 	table     func() render.Options // called for each result, since the terminal can be resized; may be nil
 	progress  bool                  // show query progress on standard error
 	width     func() int            // returns the terminal width of standard error; nil if unknown
@@ -99,7 +99,7 @@ func (h *resultHandler) options() render.Options {
 	o := h.table()
 	if h.screen && o.Elapsed == nil {
 		begin := h.started
-		if begin.IsZero() { // Rows is normally called before the query starts; SUMMARIZE is the exception
+		if begin.IsZero() { // the Rows method is normally called before the query starts, except for SUMMARIZE
 			begin = time.Now()
 		}
 		o.Elapsed = func() time.Duration { return time.Since(begin) }
@@ -133,7 +133,7 @@ func (h *resultHandler) Plan(text string) error {
 // Notice implements engine.Handler.
 func (h *resultHandler) Notice(text string) {
 	h.hide()
-	h.drawn = 0 // do not overwrite the notice
+	h.drawn = 0 // keep the next table from overwriting the notice
 	fmt.Fprintln(h.err, render.Clean(text))
 }
 

@@ -27,7 +27,7 @@ type serveFlags struct {
 func newServe(c *commonFlags) *cobra.Command {
 	f := &serveFlags{commonFlags: c}
 	cmd := &cobra.Command{
-		Use: "serve", Short: "Serve queries over local files to other programs", Args: noArgs,
+		Use: "serve", Short: "Let other programs query your local files", Args: noArgs,
 		Long: `Serve HTTP, the PostgreSQL protocol, Arrow Flight SQL and the web console on a
 single loopback port. Queries can read and write your files and run programs
 with your permissions. The server also runs the jobs and materialized views

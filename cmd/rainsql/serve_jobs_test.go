@@ -92,7 +92,8 @@ func (s *localServer) fails(query, want string) {
 	}
 }
 
-// await repeats a query until the lines of its output, joined by spaces, equal the want argument.
+// await repeats a query until its output, with the lines joined by spaces, equals the want
+// argument.
 func (s *localServer) await(query, want string) {
 	s.t.Helper()
 	for began := time.Now(); ; time.Sleep(10 * time.Millisecond) {
@@ -168,7 +169,8 @@ func TestServeJobs(t *testing.T) {
 	s.stop()
 	appendToFile(t, "in.csv", "5\n")
 	s = startLocalServer(t, store)
-	s.await("FROM 'copy.csv'", "n 1 2 3 40 50") // the job must resume even though no statement has referred to the jobs
+	// the job must resume even though no statement has referred to any job since the restart
+	s.await("FROM 'copy.csv'", "n 1 2 3 40 50")
 	s.run("DROP JOB copy DRAIN")
 	s.await(jobStatuses, "name,status")
 	s.await("FROM system.files TRANSFORM name", "name copy.csv")
@@ -239,7 +241,7 @@ func TestServeRestoresJobs(t *testing.T) {
 	s.stop()
 	runOnStore(t, "old", "backup", "saved")
 
-	for i := range 5 { // give the restored files different IDs
+	for i := range 5 { // make sure that the restored files get different IDs than the originals
 		runOnStore(t, "new", "fs", "put", "more.csv", fmt.Sprint("unrelated", i))
 	}
 	runOnStore(t, "new", "restore", "saved")
@@ -248,7 +250,8 @@ func TestServeRestoresJobs(t *testing.T) {
 	startLocalServer(t, "new").await("FROM v", "total 6")
 }
 
-// DRAIN reads a local file that the job is still holding back because it may be incomplete.
+// A job holds back a new local file because the file may be incomplete. DRAIN must read that file
+// anyway.
 func TestServeDrainsNewFiles(t *testing.T) {
 	t.Chdir(t.TempDir())
 	s := startLocalServer(t, t.TempDir())

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// A job that is restored from a savepoint has the state and the read positions of that moment.
+// A job that is restored from a savepoint starts with the state and the read positions that it had
+// when the savepoint was taken.
 func TestServeSavepoints(t *testing.T) {
 	t.Chdir(t.TempDir())
 	s := startLocalServer(t, t.TempDir())
@@ -24,8 +25,8 @@ func TestServeSavepoints(t *testing.T) {
 	s.await("FROM 'j.csv'", "k,total a,11 b,2")
 	s.run("DROP JOB j")
 
-	// The filter shows which rows the restored job reads: it applies only to those after the
-	// savepoint.
+	// The restored job adds a filter. The filter affects only the rows after the savepoint, which
+	// shows that the job reads only those rows.
 	s.run("CREATE JOB k FROM SAVEPOINT 'saved/' AS FROM './in.csv' FOLLOW FILTER n > 5 " +
 		"AGGREGATE sum(n) AS total BY k SORT k INTO 'k.csv'")
 	s.await("FROM 'k.csv'", "k,total a,11 b,2")
@@ -40,7 +41,7 @@ func TestServeSavepoints(t *testing.T) {
 	s.await("FROM 'k.csv'", "k,total a,11 b,5")
 }
 
-// With ALLOW STATE LOSS, an edited job keeps the states that still match.
+// With ALLOW STATE LOSS, an edited job keeps the operator states that still match its query.
 func TestServeEditLosesOneState(t *testing.T) {
 	t.Chdir(t.TempDir())
 	s := startLocalServer(t, t.TempDir())
@@ -58,7 +59,7 @@ func TestServeEditLosesOneState(t *testing.T) {
 	s.await("FROM 'j.csv'", "k,total,other a,11,10 b,2,")
 }
 
-// Open windows of whole days cannot move to another time zone.
+// A job's time zone cannot be changed while the job has open windows that span whole days.
 func TestServeEditKeepsTimeZone(t *testing.T) {
 	t.Chdir(t.TempDir())
 	s := startLocalServer(t, t.TempDir())
@@ -73,7 +74,8 @@ func TestServeEditKeepsTimeZone(t *testing.T) {
 	s.await("FROM 'j.csv'", "n 5 3")
 }
 
-// Early results include the rows of open sessions that the watermark has not passed.
+// Early results include the rows of session windows that are still open because the watermark has
+// not passed them.
 func TestServeEarlySessions(t *testing.T) {
 	t.Chdir(t.TempDir())
 	s := startLocalServer(t, t.TempDir())
@@ -83,7 +85,8 @@ func TestServeEarlySessions(t *testing.T) {
 	s.await("FROM 'j.csv' SORT n", "n 1 6")
 }
 
-// A savepoint that has lost a file must not be restored with part of its state.
+// If a file is missing from a savepoint, the restore must fail rather than load only part of the
+// state.
 func TestServeIncompleteSavepoint(t *testing.T) {
 	t.Chdir(t.TempDir())
 	s := startLocalServer(t, t.TempDir())

@@ -105,7 +105,7 @@ func TestServeViews(t *testing.T) {
 	s.await("FROM system.files TRANSFORM name", "name named.csv names.parquet top.csv")
 }
 
-// A reader receives a notice if the job of a view is not running.
+// A client that reads a materialized view receives a notice if the view's job is not running.
 func TestServeStaleView(t *testing.T) {
 	t.Chdir(t.TempDir())
 	s := startLocalServer(t, t.TempDir())

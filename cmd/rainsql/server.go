@@ -38,7 +38,8 @@ type serverFlags struct {
 	file  string
 	certs string
 	// certsFrom records which flag or variable set the certs field, for use in error messages.
-	// Clients also read RAINSQL_CERTS, so the variable may name a client certificate by mistake.
+	// Clients also read RAINSQL_CERTS, so that variable may point to a client certificate by
+	// mistake.
 	certsFrom string
 	level     string
 	quiet     bool
@@ -95,7 +96,7 @@ environment, which overrides the file.`,
 		"join the cluster at these HOST:PORT addresses (default: start a new cluster)")
 	fl.BoolVar(&f.cfg.Recover, "recover", false,
 		"recover from a permanent loss of quorum by restarting this node as a single-node cluster")
-	fl.StringVar(&f.cfg.Name, "name", "", "node name (default the name in the certificate, or the host name)")
+	fl.StringVar(&f.cfg.Name, "name", "", "node name (default: the name in the certificate, or the host name)")
 	fl.IntVar(&f.cfg.Voters, "voters", 5, "maximum number of Raft voters: 1, 3 or 5")
 	fl.IntVar(&f.cfg.Replicas, "replicas", 3,
 		"number of replicas of each block; used only by the first node of a new cluster")
@@ -330,7 +331,7 @@ func parseMemoryFlag(flag, text string, byDefault int64) (int64, error) {
 }
 
 // logExit reports a fatal error to the log and to the given writer. It waits only briefly, because
-// the log may be on a hung disk and nothing may be reading standard error.
+// the log may be on a hung disk and standard error may have no reader.
 func logExit(to io.Writer, logger *zap.Logger, cause error) {
 	var writers sync.WaitGroup
 	writers.Go(func() { fmt.Fprintf(to, "rainsql: the node cannot continue: %v\n", cause) })

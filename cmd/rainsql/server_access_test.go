@@ -53,7 +53,7 @@ func TestAuditNamesTheClient(t *testing.T) {
 	}
 	s.waitForLog(`"from":"`+c.Conn().LocalAddr().String()+`"`, "remove files", "t.parquet")
 
-	// A revoked token can no longer fetch from an open cursor.
+	// A client whose token was revoked can no longer fetch from its open cursor.
 	if _, err := c.Exec(t.Context(), "BEGIN; DECLARE k CURSOR FOR FROM range(5); FETCH 1 FROM k").
 		ReadAll(); err != nil {
 		t.Fatal(err)
@@ -73,8 +73,9 @@ func TestStoredTextGainsNoRights(t *testing.T) {
 	ran := filepath.Join(dir, "ran")
 	program := "FROM range(1) TRANSFORM USING EXEC 'touch' ARGS ('" + ran + "') (format = 'csv', columns = (a INT))"
 	for text, want := range map[string]string{
-		program:                           "a view cannot run programs",
-		program + " PIVOT count(*) FOR a": "a view cannot run programs", // planning a PIVOT would run the program
+		program: "a view cannot run programs",
+		// planning this PIVOT would run the external program
+		program + " PIVOT count(*) FOR a":                                 "a view cannot run programs",
 		"WITH w AS (" + program + ") SELECT 1 WHERE EXISTS (FROM w)":      "a view cannot run programs",
 		"FROM range(1) TEE INTO 'copy.csv'":                               "a view cannot write files with TEE INTO",
 		"FROM range(1) INTO 'copy.csv'":                                   "a view cannot write files with INTO",

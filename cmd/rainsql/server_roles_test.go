@@ -37,9 +37,9 @@ const (
 	nobody        = identity.Node
 )
 
-// An accessRule describes one action on one endpoint. Its try field is a function that performs the
-// action, returns the response and reports whether permission was denied. An allowed action may
-// still fail for other reasons, such as an unknown name.
+// An accessRule describes one action on one endpoint. The function in the field named try performs
+// the action, returns the response, and reports whether permission was denied. An allowed action
+// may still fail for other reasons, such as an unknown name.
 type accessRule struct {
 	endpoint, action string
 	least            identity.Role
@@ -67,8 +67,8 @@ var statementRules = []struct {
 	{"CREATE OR REPLACE JOB forges AS FROM 'visits.csv' FOLLOW INTO 'system/forged.csv'", administrator},
 }
 
-// TestRoles tries every action on every endpoint with every kind of token. It fails for an endpoint
-// that has no rule here.
+// TestRoles tries every action on every endpoint with every kind of token. It fails if any endpoint
+// has no access rule in this file.
 func TestRoles(t *testing.T) {
 	t.Chdir(t.TempDir())
 	makeCerts(t)
@@ -308,7 +308,8 @@ func flightAccessRules(t *testing.T, s *testServer, adminToken string) (rules []
 			rules = append(rules, grpcRule(t, service+"DoPut", st.text, st.least, func(ctx context.Context) error {
 				_, err := c.ExecuteUpdate(ctx, st.text)
 				if errors.Is(err, io.EOF) {
-					// The call was rejected before the send, and Arrow's client drops the status.
+					// The server rejected the call before the send, and Arrow's client drops the
+					// status. Repeat the call without messages to get the status.
 					err = emptyPut(ctx, c)
 				}
 				return err
@@ -318,7 +319,7 @@ func flightAccessRules(t *testing.T, s *testServer, adminToken string) (rules []
 	return rules, endpoints
 }
 
-// emptyPut returns the status of a DoPut without messages.
+// emptyPut makes a DoPut call without sending any messages, and returns the call's status.
 func emptyPut(ctx context.Context, c *flightsql.Client) error {
 	stream, err := c.Client.DoPut(ctx)
 	if err != nil {

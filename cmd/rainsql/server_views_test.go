@@ -22,7 +22,8 @@ func (s *testServer) awaitOutput(query, want string) {
 	}
 }
 
-// TestViewsOnServer checks the roles, the audit log, and backup and restore of materialized views.
+// TestViewsOnServer tests materialized views on a server: the roles that they require, their audit
+// log records, and their backup and restore.
 func TestViewsOnServer(t *testing.T) {
 	t.Chdir(t.TempDir())
 	makeCerts(t)

@@ -13,19 +13,20 @@ import (
 // errInterrupted is the cancellation cause of a context canceled by Ctrl-C.
 var errInterrupted = errors.New("interrupted")
 
-// interrupts turns Ctrl-C into context cancellation. It cancels the running statement at the
-// prompt, and the whole process otherwise. A second Ctrl-C exits immediately.
+// interrupts turns Ctrl-C into context cancellation. At the prompt, Ctrl-C cancels the running
+// statement. Otherwise, it cancels the whole process. A second Ctrl-C exits immediately.
 type interrupts struct {
 	ch     chan os.Signal
 	cancel context.CancelCauseFunc // cancels the root context
 
-	mu          sync.Mutex
-	statement   context.CancelCauseFunc // cancels the statement running at the prompt
-	prompt      bool                    // the prompt handles Ctrl-C between statements
-	pressed     int                     // number of signals since the statement or the process started
-	last        time.Time               // time of the last counted signal
-	childActive bool                    // a child process has the terminal, so Ctrl-C never exits
-	idle        chan struct{}           // signaled on Ctrl-C between statements
+	mu        sync.Mutex
+	statement context.CancelCauseFunc // cancels the statement running at the prompt
+	prompt    bool                    // the prompt handles Ctrl-C between statements
+	pressed   int                     // number of signals since the statement or the process started
+	last      time.Time               // time of the last counted signal
+	// set while a child process controls the terminal; Ctrl-C then never exits rainsql
+	childActive bool
+	idle        chan struct{} // signaled on Ctrl-C between statements
 }
 
 // signalDebounce is the interval within which repeated signals count as one. This is needed because
@@ -80,8 +81,8 @@ func (s *interrupts) handleSignal(sig os.Signal) bool {
 	return s.pressed > 1
 }
 
-// giveTerminal records that a child process controls the terminal. This lasts until the returned
-// done function is called.
+// giveTerminal records that a child process controls the terminal. The caller must call the
+// returned function when the child no longer controls it.
 func (s *interrupts) giveTerminal() (done func()) {
 	set := func(on bool) {
 		s.mu.Lock()
@@ -102,7 +103,7 @@ func (s *interrupts) atPrompt() <-chan struct{} {
 }
 
 // withInterrupt returns a context that Ctrl-C cancels. Ctrl-C has this effect until the returned
-// done function is called.
+// function is called.
 func (s *interrupts) withInterrupt(ctx context.Context) (_ context.Context, done func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	s.mu.Lock()

@@ -25,8 +25,8 @@ func TestStatus(t *testing.T) {
 	}
 }
 
-// TestVersions checks that each node reports its version, and that status lists mismatched versions
-// even if the cluster is healthy.
+// TestVersions checks that each node reports its version, and that `rainsql status` lists
+// mismatched versions even if the cluster is healthy.
 func TestVersions(t *testing.T) {
 	t.Parallel()
 	next := 0

@@ -17,8 +17,8 @@ import (
 func IsZip(head []byte) bool { return strings.HasPrefix(string(head), "PK\x03\x04") }
 
 // Open returns the contents and the name of a member of a zip archive. If no member is named, Open
-// selects the only file for which isData returns true, or the only file in the archive. On success,
-// the result takes ownership of the input.
+// selects a file automatically, provided that the archive has only one file or that isData returns
+// true for only one. On success, the result takes ownership of the input.
 func Open(in scan.Input, member, display string, isData func(name string) bool) (scan.Input, string, error) {
 	if in.Size() < 0 {
 		return nil, "", &connect.Error{

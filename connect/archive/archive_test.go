@@ -34,7 +34,8 @@ func zipOf(t *testing.T, names ...string) []byte {
 	return b.Bytes()
 }
 
-// TestMembers checks which member of an archive is selected, and the error when none can be.
+// TestMembers checks which member of an archive is selected, and the error that is returned if no
+// member can be selected.
 func TestMembers(t *testing.T) {
 	var ten []string
 	for i := range 10 {

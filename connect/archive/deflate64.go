@@ -29,7 +29,7 @@ type deflate64Reader struct {
 	err   error // first error; once set, bit reads return zeros
 
 	out  []byte // the sliding window, followed by output that Read has not returned yet
-	from int    // index of the first byte in the out buffer that has not been returned
+	from int    // index of the first output byte that Read has not returned yet
 
 	inBlock, lastBlock  bool // inBlock is set within a Huffman-coded block
 	literals, distances huffmanCode
@@ -223,7 +223,8 @@ func (d *deflate64Reader) symbol(h *huffmanCode) int {
 
 // huffmanCode is a canonical Huffman code (section 3.2.2).
 type huffmanCode struct {
-	fast    [1 << fastBits]uint16     // symbol<<4 | length, indexed by the next input bits; 0 for longer codes
+	// entries are symbol<<4 | length, indexed by the next input bits; 0 for longer codes
+	fast    [1 << fastBits]uint16
 	first   [maxCodeBits + 1]int      // the first code of each length
 	symbols [maxCodeBits + 1][]uint16 // indexed by code length, sorted by code
 }

@@ -19,7 +19,7 @@ const maxExtractedBytes = 4 << 30
 // the archive.
 type Member struct {
 	*scan.BufferedStream
-	Notice string // a message that says which member was chosen; empty if there was only one
+	Notice string // a message that names the chosen member; empty if the archive has only one
 
 	content *memberReader
 	archive scan.Input
@@ -30,8 +30,8 @@ type Member struct {
 func (m *Member) Close() error { return errors.Join(m.content.Close(), m.archive.Close()) }
 
 // Extract copies the member to a temporary file, for formats that need random access. Closing the
-// result also closes m. Calling the returned discard function instead removes only the temporary
-// file.
+// temporary file also closes m. To remove the temporary file without closing m, call the returned
+// discard function instead.
 func (m *Member) Extract(ctx context.Context) (_ scan.Input, discard func() error, err error) {
 	name, display := m.content.name, m.content.display
 	if m.size > maxExtractedBytes {

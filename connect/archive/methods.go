@@ -25,7 +25,8 @@ const (
 	flagLZMAEndMarker = 1 << 1
 )
 
-// streamMethods are the zip methods whose data has the same format as a standalone compressed file.
+// streamMethods lists the zip compression methods whose data has the same format as a standalone
+// compressed file.
 var streamMethods = map[uint16]string{12: compress.Bzip2, 93: compress.Zstd, 95: compress.Xz}
 
 // OpenFile is like f.Open but supports more compression methods. The file f must be an entry of

@@ -15,7 +15,8 @@ func (r *fieldData) isNull(i int) bool {
 	return r.valid != nil && !bitutil.BitIsSet(r.valid.Bytes(), i)
 }
 
-// check validates the buffers of a field. The field must not use views or run-end encoding.
+// check validates the buffers of a field. It must not be called for a field that uses views or
+// run-end encoding.
 func (r *fieldData) check() error {
 	switch r.f.layout {
 	case bits:
@@ -181,7 +182,7 @@ func (r *fieldData) checkCodes() error {
 	return nil
 }
 
-// checkChildren verifies that every list element that a field refers to exists.
+// checkChildren verifies that the list elements referenced by a field all exist.
 func (r *fieldData) checkChildren() (err error) {
 	switch r.f.layout {
 	case list32:

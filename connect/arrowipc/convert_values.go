@@ -56,7 +56,8 @@ func intToDecimal[T int32 | int64](mem memory.Allocator, r fieldRows) (arrow.Arr
 	})
 }
 
-// wideToDecimal converts 256-bit decimals. The upper 128 bits must be a sign extension.
+// wideToDecimal converts 256-bit decimals. The upper 128 bits of each value must be the sign
+// extension of the lower bits.
 func wideToDecimal(mem memory.Allocator, r fieldRows) (arrow.Array, error) {
 	return convertValues(mem, r, r.f.typ, func(v [4]uint64) (decimal128.Num, bool) {
 		sign := uint64(int64(v[1]) >> 63)

@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// dictFields appends to a list all fields, including nested ones, that use the dictionary with the
-// given ID.
+// dictFields finds all fields that use the dictionary with the given ID, including nested fields,
+// and appends them to a list.
 func dictFields(fields []*field, id int64, to []*field) []*field {
 	for _, f := range fields {
 		if f.dict != nil && f.dict.id == id {

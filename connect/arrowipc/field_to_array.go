@@ -39,8 +39,8 @@ func (r fieldRows) markNulls(mem memory.Allocator) vec.Nulls {
 	return n
 }
 
-// shared returns the validity bitmap and the NULL count for an array that starts at row r.from and
-// shares its buffers with the field.
+// shared returns the validity bitmap and the NULL count for an array that shares the field's
+// buffers and starts at row r.from.
 func (r fieldRows) shared() (*memory.Buffer, int) {
 	if r.valid == nil {
 		return nil, 0

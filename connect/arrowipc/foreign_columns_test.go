@@ -138,7 +138,7 @@ func TestColumnBehindUnion(t *testing.T) {
 	}, []arrow.UnionTypeCode{0}
 	for _, typ := range []arrow.DataType{arrow.SparseUnionOf(fields, codes), arrow.DenseUnionOf(fields, codes)} {
 		data := streamOf(t, nil, columnOf(t, typ, "[[0, 5], [0, 6]]"), numbersAs(arrow.PrimitiveTypes.Int64, 1, 2))
-		// declaring a type for the union is not an error
+		// the columns option may declare a type for the union column without causing an error
 		src := open(t, data, connect.Options{Columns: types.Schema{{Name: "a", Type: types.INT}}})
 		if got, err := conntest.Read(src, 0, checked(t), []connect.Column{{Index: 1}}, 0); err != nil ||
 			fmt.Sprint(got.Rows) != "[[1] [2]]" {
@@ -219,7 +219,7 @@ func TestWrongBufferCounts(t *testing.T) {
 	}
 }
 
-// TestDictionariesOfFiles corrupts the index of a file that has a dictionary.
+// TestDictionariesOfFiles tests a file with a dictionary after corrupting the file's index.
 func TestDictionariesOfFiles(t *testing.T) {
 	record := recordOf(columnOf(t, &arrow.DictionaryType{
 		IndexType: arrow.PrimitiveTypes.Int8, ValueType: arrow.BinaryTypes.String,

@@ -11,8 +11,8 @@ import (
 )
 
 // input reads byte ranges from a file or a pipe. For a file, each range is checked against the file
-// size. A pipe is read incrementally, so that no memory is allocated for a message's declared size
-// until the data actually arrives.
+// size. A pipe is read incrementally, so that memory is allocated as a message's data arrives
+// rather than for its declared size.
 type input struct {
 	in   scan.Input
 	read *int64 // counts the bytes read
@@ -21,8 +21,8 @@ type input struct {
 // pieceBytes is the size of a single read from a pipe.
 const pieceBytes = 1 << 20
 
-// errUnexpectedEnd means that the file ends within the requested range. errEmptyFile means that it
-// ends exactly at the start of the range.
+// errUnexpectedEnd means that the file ends within the requested range. errEmptyFile means that the
+// file ends exactly at the start of the range.
 var (
 	errUnexpectedEnd = errors.New("unexpected end of file within a message")
 	errEmptyFile     = errors.New("end of file")

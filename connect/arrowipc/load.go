@@ -123,7 +123,7 @@ type loader struct {
 	at    bufferCounts
 
 	expansion *scan.Expansion
-	expanded  int64 // bytes that this loader has charged to expansion
+	expanded  int64 // bytes that this loader has counted against the expansion limit
 }
 
 // bodyRange is a byte range of a message body.
@@ -221,8 +221,8 @@ func (l *loader) buffer() (*memory.Buffer, error) {
 	return l.decompress(b.Bytes())
 }
 
-// load reads the next field, which must have at least the given number of rows. If that number is
-// -1, any length is accepted.
+// load reads the next field, which must have at least the given number of rows. If the given number
+// is -1, the field may have any number of rows.
 func (l *loader) load(f *field, rows int) (r *fieldData, err error) {
 	if l.at.nodes >= l.nodes.Len() {
 		return nil, errShape

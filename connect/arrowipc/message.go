@@ -44,7 +44,7 @@ func readMessage(in input, off int64) (*message, error) {
 		return nil, err
 	}
 	if size < 0 || size > maxMetadata || !in.isInFile(at, int64(size)) {
-		return nil, fmt.Errorf("a message declares %d bytes of metadata", size)
+		return nil, fmt.Errorf("a message declares an invalid metadata size of %d bytes", size)
 	}
 	b, err := in.bytes(at, int(size))
 	if err != nil {
@@ -60,10 +60,10 @@ func readMessage(in input, off int64) (*message, error) {
 	case buf.Err() != nil:
 		return nil, buf.Err()
 	case m.version < 3 || m.version > 4: // accept only metadata versions V4 and V5
-		return nil, connect.Unsupported("metadata version %d of a message is not supported", m.version+1)
+		return nil, connect.Unsupported("a message has unsupported metadata version %d", m.version+1)
 	case m.bodySize < 0 || m.bodySize > maxBody || m.body > math.MaxInt64-m.bodySize ||
 		!in.isInFile(m.body, m.bodySize):
-		return nil, fmt.Errorf("a message declares a body of %d bytes", m.bodySize)
+		return nil, fmt.Errorf("a message declares an invalid body size of %d bytes", m.bodySize)
 	}
 	return m, nil
 }
@@ -122,7 +122,7 @@ func newBatchHead(m *message, t flat.Table) (*batchHead, error) {
 	if c := t.Table(3); !c.IsZero() {
 		h.codec = c.Int8(0, 0)
 		if h.codec != codecLZ4 && h.codec != codecZstd || c.Int8(1, 0) != 0 {
-			return nil, connect.Unsupported("compression codec %d of a record batch is not supported", h.codec)
+			return nil, connect.Unsupported("a record batch uses unsupported compression codec %d", h.codec)
 		}
 	}
 	switch {
@@ -131,7 +131,7 @@ func newBatchHead(m *message, t flat.Table) (*batchHead, error) {
 	case t.IsZero():
 		return nil, errors.New("a record batch has no header")
 	case h.rows < 0 || h.rows > math.MaxInt32:
-		return nil, fmt.Errorf("a record batch declares %d rows", h.rows)
+		return nil, fmt.Errorf("a record batch declares an invalid row count of %d", h.rows)
 	}
 	for i := range h.buffers.Len() {
 		off, n := h.buffers.Int64(i, 0), h.buffers.Int64(i, 8)

@@ -15,8 +15,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestAllNull checks that the record batch headers of a file show whether each column has a
-// non-NULL value in any batch. The headers of a stream are not examined.
+// TestAllNull checks that the record batch headers of a file are used to determine whether each
+// column has any non-NULL value. The headers of a stream are not examined.
 func TestAllNull(t *testing.T) {
 	const rows, each = 60, 20
 	schema, mem := damage.Every(), checked(t)
@@ -50,8 +50,8 @@ func TestAllNull(t *testing.T) {
 	}
 }
 
-// TestBytesBelowNull checks that a NULL string may contain arbitrary bytes, which some writers
-// leave behind.
+// TestBytesBelowNull checks that the storage of a NULL string may contain arbitrary bytes, because
+// some writers leave such bytes behind.
 func TestBytesBelowNull(t *testing.T) {
 	for _, valid := range []byte{0b01, 0b11} {
 		offsets := []int32{0, 2, 3}

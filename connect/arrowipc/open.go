@@ -63,7 +63,7 @@ func Open(ctx context.Context, in scan.Input, display string, o connect.Options)
 		err = s.openFile()
 	default:
 		if string(head) == magic {
-			s.start = 8 // if the file format arrives through a pipe, parse the stream that follows the magic number
+			s.start = 8 // if a pipe carries the file format, parse the stream that follows the magic number
 		}
 		err = s.openStream()
 	}

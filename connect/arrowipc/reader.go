@@ -34,7 +34,7 @@ type reader struct {
 	at    int          // block index of the current record batch
 
 	expansion *scan.Expansion
-	dictBytes map[int64]int64 // bytes that each dictionary has charged to expansion
+	dictBytes map[int64]int64 // for each dictionary, the bytes that it has counted against the expansion limit
 
 	err   error
 	stats connect.Stats
@@ -208,7 +208,7 @@ func (r *reader) batch() (*connect.Batch, error) {
 	switch {
 	case len(r.scan.Columns) > 0:
 		n = min(n, r.scan.BatchRows)
-	case !r.scan.Count: // limit the size of any column that the query computes
+	case !r.scan.Count: // limit the batch size, which bounds the size of any column that the query computes
 		n = min(n, 1<<20)
 	}
 	b := &connect.Batch{Rows: n, Origin: &origin{src: r.src, first: r.first, block: r.at, row: r.row, rows: n}}

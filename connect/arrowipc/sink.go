@@ -133,8 +133,8 @@ func plainField(name string, t types.Type) arrow.Field {
 // in which rows can no longer share string data.
 type recordBudget struct{}
 
-// Hold implements vec.Budget. Its error never reaches the user, because the caller responds by
-// splitting the rows.
+// Hold implements vec.Budget. Its error never reaches the user, because the caller handles the
+// error by splitting the batch.
 func (recordBudget) Hold(_ string, _, all int64) error {
 	if all > recordBytes {
 		return io.ErrShortBuffer

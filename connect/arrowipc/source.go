@@ -78,7 +78,8 @@ func (s *Source) Open(ctx context.Context, split connect.Split, sc connect.Scan)
 	}
 	if !s.isFile {
 		if in, ok := s.in.(interface{ Interrupt() }); ok && s.in.Size() < 0 {
-			context.AfterFunc(ctx, in.Interrupt) // otherwise a read from an idle pipe would outlive the query
+			// without this, a read from an idle pipe would still block after the query has ended
+			context.AfterFunc(ctx, in.Interrupt)
 		}
 		r.pos, r.end = s.start, math.MaxInt64
 		return r, nil

@@ -108,7 +108,7 @@ func TestSplits(t *testing.T) {
 		if err != nil || target == 1 && len(splits) != 50 || target == 0 && len(splits) != 1 {
 			t.Fatalf("target %d: %d splits, %v", target, len(splits), err)
 		}
-		slices.Reverse(splits) // start at the end to force reading the earlier headers
+		slices.Reverse(splits) // start with the last split, so that the reader has to read the earlier headers
 		n := 5000
 		for _, s := range splits {
 			got, err := conntest.Read(one{src, s}, 0, checked(t), cols, 64)

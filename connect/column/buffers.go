@@ -8,9 +8,9 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// staggerBytes is the offset of each column's buffer relative to the previous column's. Large
-// buffers are page-aligned, so without the offset, columns that are filled row by row would all
-// compete for the same cache set.
+// staggerBytes is the amount by which the start of each column's buffer is shifted relative to the
+// previous column's. Large buffers are page-aligned. Without the shift, columns that are filled row
+// by row would all compete for the same CPU cache set.
 const (
 	staggerBytes = 3 * 64
 	staggerSteps = 21 // keeps the total offset below one page
@@ -32,8 +32,8 @@ func newVector[T any](alloc memory.Allocator, ordinal int) fixedVector[T] {
 	return fixedVector[T]{alloc: alloc, shift: ordinal % staggerSteps * staggerBytes}
 }
 
-// allocate returns a buffer of n bytes. The buffer starts at the offset given by shift within the
-// underlying allocation.
+// allocate returns a buffer of n bytes. The shift argument specifies where the buffer starts within
+// the underlying allocation.
 func allocate(alloc memory.Allocator, n, shift int) *memory.Buffer {
 	whole := memory.NewResizableBuffer(alloc)
 	whole.Resize(n + shift)
@@ -52,7 +52,7 @@ func (v *fixedVector[T]) Reserve(rows int) {
 	}
 	var t T
 	size, shift := rows*int(unsafe.Sizeof(t)), v.shift
-	if size < staggerBytes*staggerSteps { // for a small buffer, the offset could use more memory than the values
+	if size < staggerBytes*staggerSteps { // for a small buffer, the shift could take more memory than the values do
 		shift = 0
 	}
 	buf := allocate(v.alloc, size, shift)

@@ -15,8 +15,8 @@ import (
 
 // ChunkText holds a chunk of a file while its rows are converted.
 type ChunkText struct {
-	Buffer *memory.Buffer // owns Data; retained by string columns
-	Data   []byte         // followed by at least Padding readable bytes in its buffer
+	Buffer *memory.Buffer // the buffer that owns Data; string columns retain it
+	Data   []byte         // the chunk; its buffer must have at least Padding readable bytes after it
 	High   bool           // whether Data contains non-ASCII bytes, so that strings need UTF-8 validation
 	Line   func(at int) int64
 	// RawBytes disables the decoding of \xNN escapes in BYTES values.
@@ -75,15 +75,16 @@ type ColumnSet struct {
 
 // ColumnDetails holds the parsing settings of a column other than its type.
 type ColumnDetails struct {
-	Guessed bool // the type was inferred, so a value that would have changed the inference is invalid
-	// The file quotes only strings, so a quoted value does not fit an inferred non-string type.
+	Guessed bool // the type was inferred, so a value is invalid if it would have led to another type
+	// Kinds is set if the file quotes only strings. A quoted value is then invalid in a column
+	// whose inferred type is not STRING.
 	Kinds  bool
 	Padded bool              // whitespace around a value is ignored if the type is not STRING
-	Odd    bool              // on invalid UTF-8, the read can be retried with another encoding
-	Zone   string            // time zone for TIMESTAMP values without one; empty for UTC
+	Odd    bool              // if the text is not valid UTF-8, the read can be retried with another encoding
+	Zone   string            // time zone for TIMESTAMP values that do not specify one; empty means UTC
 	Dates  text.DateSpelling // date format of the column; 0 for ISO 8601
 	Within string            // name of the stored column that contains this field; empty for a top-level column
-	Null   []byte            // quoted text that means NULL unless the type is STRING; may be nil
+	Null   []byte            // a quoted value that means NULL, except in STRING columns; may be nil
 }
 
 // NewColumnSet returns a set of columns of the given types. The argument named nested is a function
@@ -177,14 +178,14 @@ func (s *ColumnSet) Append(t *ChunkText, spans *Spans) error {
 
 // withoutPadding trims the whitespace from a span that failed to parse, so that the caller can
 // retry with the result. Trimming only after a failure keeps the common case fast. The result has
-// kind Quoted, so that it is compared with the NULL string.
+// kind Quoted, which makes the converter compare it with the NULL string.
 func (s *ColumnSet) withoutPadding(t *ChunkText, column int, span Span) (_ Span, ok bool) {
 	if !s.details[column].Padded || s.fields[column].Type.Kind == types.String || span.Kind() >= Escaped {
 		return span, false
 	}
 	field := span.Bytes(t.Data)
 	trimmed := infer.TrimPadding(field)
-	// Type inference treats a whitespace-only field as text, so such a field does not fit an
+	// Type inference treats a whitespace-only field as text, so such a field is invalid for an
 	// inferred type.
 	if len(trimmed) == len(field) || len(trimmed) == 0 && s.details[column].Guessed {
 		return span, false
@@ -231,8 +232,8 @@ func misfitError(t *ChunkText, f types.Field, details ColumnDetails, s Span, sta
 	return &e
 }
 
-// MisfitError returns the error for a value that is invalid for its column. The plain argument
-// indicates that the value was not quoted.
+// MisfitError returns the error for a value that is invalid for its column. The argument named
+// plain indicates that the value was not quoted.
 func MisfitError(f types.Field, details ColumnDetails, v []byte, plain bool) connect.Error {
 	e := connect.Error{Column: f.Name}
 	if details.Guessed {

@@ -13,7 +13,7 @@ import (
 )
 
 // convert parses fields as a column of one type and returns the values or the error. A field in
-// quotes is Quoted, or Escaped if it contains a backslash.
+// quotes gets the kind Quoted, or the kind Escaped if it contains a backslash.
 func convert(typ types.Type, details ColumnDetails, fields ...string) string {
 	var data []byte
 	spans := NewSpans(1)

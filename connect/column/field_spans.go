@@ -15,7 +15,7 @@ type Kind uint32
 // The kinds of span. Plain must be zero.
 const (
 	Plain   Kind = 0       // the bytes are the value
-	Quoted  Kind = 1 << 30 // the bytes are the value and were quoted, so an empty value is not NULL
+	Quoted  Kind = 1 << 30 // the bytes are the value; the field was quoted, so an empty value is not NULL
 	Escaped Kind = 2 << 30 // quoted, with escapes that the format must decode
 	Null    Kind = 3 << 30 // no value
 
@@ -50,8 +50,8 @@ type Spans struct {
 	Rows    int
 	Starts  []uint32 // offset of each row in the chunk
 	Cols    [][]Span // one span per row for each requested column
-	Skipped int64    // malformed rows skipped in all blocks so far
-	Nulled  int64    // malformed rows padded in all blocks so far
+	Skipped int64    // number of malformed rows that were skipped, in all blocks so far
+	Nulled  int64    // number of malformed rows that were padded with NULLs, in all blocks so far
 
 	// Reject is called with the start offset of each skipped row and the reason. It may be nil.
 	Reject func(start int, reason connect.Error)
@@ -60,7 +60,7 @@ type Spans struct {
 }
 
 // BlockRows is the number of rows in a block of Spans. It is small enough that the spans of about
-// 20 columns stay in the CPU cache between locating and converting.
+// 20 columns stay in the CPU cache from when the fields are located until they are converted.
 const BlockRows = 512
 
 // spanPad is the padding between the spans of adjacent columns. Without it, the stride would be a

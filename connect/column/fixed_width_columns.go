@@ -124,8 +124,8 @@ func (c *intColumn) Convert(t *ChunkText, spans []Span, at int) int {
 	padded := t.Data[: len(t.Data)+Padding : cap(t.Data)]
 	for i, s := range spans {
 		start, n := int(s.start), int(s.end)-int(s.start)
-		// This is the fast path for plain digits. For a span of any kind other than Plain, n is
-		// huge and fails the test.
+		// This is the fast path for plain digits. If the span's kind is not Plain, n is huge, so
+		// the length check fails.
 		if uint(n-1) < 16 && (padded[start] > '0' || !c.guessed) {
 			if v, ok := text.ParsePadded(padded[start:], n); ok {
 				vals[i] = v

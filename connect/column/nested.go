@@ -7,16 +7,16 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Nested converts a LIST or STRUCT column. The format records the values in the Tree while it
-// locates the rows of a block, so each value is traversed only once and its leaves are converted in
-// bulk. The spans of the rows only give the positions of the values.
+// Nested converts a LIST or STRUCT column. The format's parser records the values in the Tree while
+// it locates the rows of a block. Each value is therefore traversed only once, and its leaves are
+// converted in bulk. The spans of the rows give only the positions of the values.
 type Nested struct {
 	*Tree
-	Fresh bool // the tree holds the rows of the next block to convert
-	Odd   bool // some of those rows do not match the tree's types
+	Fresh bool // set if the tree already holds the rows of the next block to convert
+	Odd   bool // set if some rows of that block do not match the tree's types
 
-	// Again records the value of a span in the tree a second time, after rows have been discarded.
-	// It returns false if the value does not match the type.
+	// The Again function re-adds the value of a span to the tree, which is needed after rows have
+	// been discarded. It returns false if the value does not match the type.
 	Again func(s Span) (ok bool)
 }
 

@@ -11,8 +11,8 @@ import (
 )
 
 // A Tree is a column of lists or structs, or a child of such a column. A child holds the list
-// elements or one struct field. A format records the values of a block of rows in the tree, node by
-// node.
+// elements or one struct field. A format's parser records the values of a block of rows in the
+// tree, node by node.
 type Tree struct {
 	Type  types.Type
 	Parts []*Tree // the fields of a STRUCT, or the element of a LIST
@@ -228,7 +228,7 @@ func (t *Tree) offsets(rows int) *memory.Buffer {
 	return buf
 }
 
-// release frees any buffers that finish has not returned.
+// release frees any buffers that the finish method has not returned.
 func (t *Tree) release() {
 	if t.leaf != nil {
 		t.leaf.Release()

@@ -17,8 +17,8 @@ type view struct{ lo, hi uint64 }
 
 const inlineMax = 12 // the longest string that fits in the header
 
-// inlineMask holds, for each length, masks that select the bytes of an inline value in the prefix
-// (lo) and in the remainder (hi).
+// inlineMask holds a pair of masks for each length. The masks select the bytes of an inline value
+// in the view's prefix (lo) and in its remainder (hi).
 var inlineMask = func() (m [inlineMax + 1]view) {
 	for n := range m {
 		m[n].lo = 1<<(8*min(n, 4)) - 1

@@ -2,7 +2,8 @@ package compress
 
 import "io"
 
-// The size and the number of the buffers that are decompressed ahead of the reader.
+// These constants set the size and the number of the buffers that are decompressed ahead of the
+// reader.
 const (
 	aheadBytes  = 256 << 10
 	aheadPieces = 3

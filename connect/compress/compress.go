@@ -46,7 +46,7 @@ func Open(in scan.Input, kind, display string) (scan.Input, error) {
 	} else if n > 0 && Detect(head[:n]) != kind {
 		return nil, damageError(gzip.ErrHeader, kind, display)
 	}
-	// Skip this for a pipe, where waiting for more bytes could delay the first rows.
+	// Skip this check for a pipe, because waiting for more bytes could delay the first rows.
 	if in.Size() >= 0 && (kind == Zstd || kind == Xz) {
 		n, err := in.ReadAt(head[:WindowHeadBytes], 0)
 		if err != nil && !errors.Is(err, io.EOF) {
@@ -124,7 +124,9 @@ func (i *compressedInput) Close() error {
 	err := i.compressed.Close() // also unblocks a pending read
 	i.ahead.wait()
 	i.stop()
-	i.stop = func() {} // release the decoder and its window, since a plan may retain the closed input
+	// release the decoder and its window, since a query plan may keep a reference to the closed
+	// input
+	i.stop = func() {}
 	return err
 }
 

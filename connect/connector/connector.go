@@ -26,11 +26,12 @@ type Driver struct {
 	Capabilities
 
 	// SourceOptions and SinkOptions list the accepted options. They do not apply if the Files
-	// capability is set. An option without a field in connect.Options is passed in Options.Custom.
+	// capability is set. An option that has no field in connect.Options is passed in
+	// Options.Custom.
 	SourceOptions, SinkOptions []string
 	Formats                    []string // the values of the format option, for completion
-	// CodeOption names a source option whose value the system executes, so that it can have side
-	// effects. It may be empty.
+	// CodeOption names a source option whose value is code that the external system executes. Such
+	// an option can have side effects. The field may be empty.
 	CodeOption string
 	// ExplainScan describes the work that a scan pushes down to the system, for EXPLAIN. It may be
 	// nil.
@@ -48,16 +49,16 @@ type Driver struct {
 // Capabilities are the properties of a connector's tables that planning depends on.
 type Capabilities struct {
 	Shared bool // paths are valid on every node, so workers and jobs can use them
-	Keyed  bool // sinks implement the key option (see DeletedColumn); otherwise an upsert rewrites the table
+	Keyed  bool // sinks support the key option (see DeletedColumn); if false, an upsert rewrites the table
 
 	// Files indicates that tables are files. A plan then lists the versions of the files, and
-	// streams can write rolling files. The fields that follow Remote in this struct are implemented
-	// only for files.
+	// streams can write rolling files. The capabilities that are listed after the Remote field are
+	// implemented only for files.
 	Files        bool
 	Remote       bool // reads transfer data from another system; shown by EXPLAIN
 	Versioned    bool // a file is identified by a version string, not by an ID and a generation
-	Appendable   bool // files can grow; otherwise a stream writes through its outbox
-	WorkersWrite bool // workers write in parallel; otherwise the process that planned the query writes
+	Appendable   bool // files can be appended to; if false, a stream writes through its outbox
+	WorkersWrite bool // workers write in parallel; if false, the process that planned the query does the writing
 	Checkpointed bool // writes commit atomically with a stream's checkpoint
 	Managed      bool // tables have SQL names, and CREATE TABLE and DROP TABLE apply to them
 }
@@ -73,14 +74,15 @@ type Connector interface {
 	Open(ctx context.Context, path string, o connect.Options) (connect.Source, error)
 }
 
-// DeletedColumn is the name of the BOOL column that marks a row as a deletion. A sink of a Keyed
-// connector receives it as its last column whenever the key option is set.
+// DeletedColumn is the name of the BOOL column that marks a row as a deletion. If the connector has
+// the Keyed capability and the key option is set, the sink receives this column last.
 const DeletedColumn = "_deleted"
 
 // A Snapshotter is a Connector whose bounded scans read from a snapshot that must be kept open.
 type Snapshotter interface {
 	// Snapshot is called just before a query runs, with all of the query's bounded scans. It sets
-	// the splits in each scan's options. They stay readable until the release function is called.
+	// the splits in each scan's options. The splits stay readable until the returned release
+	// function is called.
 	Snapshot(ctx context.Context, scans []BoundedScan) (release func(), err error)
 }
 
@@ -98,14 +100,15 @@ type Table struct {
 
 	Name   string   // the default table qualifier of the columns; derived from the path if empty
 	Hidden []string // columns that * does not select
-	// Key lists the columns by which each row replaces an earlier one. It takes precedence over the
-	// key option.
+	// Key lists the key columns. A row replaces any earlier row with the same key. This field takes
+	// precedence over the key option.
 	Key []string
-	// Deleted names the hidden BOOL column that marks deletions in a keyed table or a changelog, or
-	// is empty.
+	// Deleted names the hidden BOOL column that marks deletions in a keyed table or a changelog. It
+	// is empty if there is no such column.
 	Deleted string
-	// IsChangelog indicates that each row of a stream inserts that row into a table, or deletes an
-	// equal row if its Deleted column is true. See connect.TableSplit.ReplacesTable.
+	// IsChangelog indicates that the stream is a log of changes to a table. Each row is an
+	// insertion, unless its Deleted column is true, in which case it deletes an equal row. See
+	// connect.TableSplit.ReplacesTable.
 	IsChangelog bool
 
 	Notices  []string           // warnings for the user
@@ -139,13 +142,14 @@ type Writer interface {
 	// CheckTarget validates the options and fills in defaults. The columns argument is nil if the
 	// schema is not known yet.
 	CheckTarget(path string, o connect.Options, columns types.Schema) (connect.Options, error)
-	// NewSink starts a transaction. The engine commits it after committing all files of the query,
-	// and from then on does not retry a bounded query. For a stream, o.Delivery is set.
+	// NewSink starts a transaction. The engine commits the transaction after it has committed all
+	// files of the query. After that point, the engine does not retry a bounded query. For a
+	// stream, o.Delivery is set.
 	NewSink(ctx context.Context, path string, schema types.Schema, o connect.Options) (connect.Sink, error)
 }
 
-// CheckColumnNames checks that the columns of a sink can pass through an outbox, which identifies
-// them by name.
+// CheckColumnNames checks that the columns of a sink can be stored in a stream's outbox, which
+// identifies columns by name.
 func CheckColumnNames(path string, columns types.Schema, o connect.Options) error {
 	for i, c := range columns {
 		e := &connect.Error{File: path, Column: c.Name, Hint: "use RENAME or AS to give it another name"}
@@ -161,17 +165,18 @@ func CheckColumnNames(path string, columns types.Schema, o connect.Options) erro
 	return nil
 }
 
-// ErrRowRefused is wrapped by the error for a row that a target does not accept. If a stream's
-// target has on_error = 'skip', its sink must omit such rows instead, and implement RowSkipper.
-var ErrRowRefused = errkind.BadInput.New("the target does not accept a row")
+// ErrRowRefused indicates that a target does not accept a row. A sink wraps it in the error for
+// that row. If a stream's target has on_error = 'skip', the sink must omit such rows instead and
+// must implement RowSkipper.
+var ErrRowRefused = errkind.BadInput.New("the target rejected a row")
 
 // A RowSkipper is a sink that can omit rows.
 type RowSkipper interface {
-	// SkippedRows returns the number of omitted rows, and the error for the last one.
+	// SkippedRows returns the number of omitted rows, and the error for the last omitted row.
 	SkippedRows() (int64, error)
 }
 
-// SkipsRows evaluates the on_error option of a target.
+// SkipsRows reports whether a target's on_error option specifies that rejected rows are skipped.
 func SkipsRows(path string, o connect.Options) (bool, error) {
 	if o.OnError == "" || o.OnError == "fail" || o.OnError == "skip" {
 		return o.OnError == "skip", nil
@@ -181,7 +186,7 @@ func SkipsRows(path string, o connect.Options) (bool, error) {
 	}
 }
 
-// A StreamWriter is a Writer that streams can write to, through their outbox. A stream keeps
+// A StreamWriter is a Writer that a stream can write to through the stream's outbox. A stream keeps
 // retrying after errors of the kinds errkind.Unavailable and errkind.Conflict.
 type StreamWriter interface {
 	Writer

@@ -24,7 +24,7 @@ type FollowRequest struct {
 	Path    string
 	Table   Table    // the result of Describe
 	From    Position // position from the checkpoint; nil for a new stream
-	FromEnd bool     // skip the rows that already exist; never set together with From
+	FromEnd bool     // skip the rows that already exist; never set together with the From field
 	// Checkpointed indicates that Advance and Position are called before an epoch reads its splits.
 	Checkpointed bool
 	Notice       func(string) // shows a warning to the user
@@ -32,23 +32,27 @@ type FollowRequest struct {
 	// The remaining fields apply only to connectors that are not file-based.
 	Job    string   // name of the job that the stream runs as, or ""
 	Needed []string // the columns that the query reads
-	// Wait reports why Follow has not returned yet. It may be called only during Follow.
+	// Wait is a callback with which the connector reports why its Follow method has not returned
+	// yet. It may be called only while Follow is running.
 	Wait func(reason string)
-	// IsReadOnly indicates that the follower must leave nothing behind in the source system.
+	// IsReadOnly indicates that the follower must not create anything that persists in the source
+	// system.
 	IsReadOnly bool
-	// Resource is a unique ID under which a job may create something in the source system. It is
-	// set only for a ResourceOwner, and is the same whenever the job restarts.
+	// Resource is a unique ID under which a job may create a resource, such as a replication slot,
+	// in the source system. It is set only for a ResourceOwner, and is the same whenever the job
+	// restarts.
 	Resource string
-	// InsertionsOnly indicates that the query keeps no copy of a changelog's table. The follower
-	// must then fail rather than send rows that it has sent before.
+	// InsertionsOnly indicates that the query keeps no copy of the table that a changelog
+	// describes. The follower must then fail rather than resend rows that it has already sent.
 	InsertionsOnly bool
 }
 
-// A ResourceOwner is a Followable that creates something in the source system for each job, such as
-// a replication slot.
+// A ResourceOwner is a Followable that creates a resource in the source system for each job, such
+// as a replication slot.
 type ResourceOwner interface {
-	// ReleaseResource removes what was created for a FollowRequest.Resource. It is called until it
-	// succeeds, once the job no longer exists. It must succeed if there is nothing to remove.
+	// ReleaseResource removes the resource that was created under the given FollowRequest.Resource
+	// ID. Once the job no longer exists, the method is called repeatedly until it succeeds. It must
+	// succeed if there is nothing to remove.
 	ReleaseResource(ctx context.Context, path, resource string) error
 	// CheckResource returns the problems with the resource of a job that is not running.
 	CheckResource(ctx context.Context, path, resource string) []Warning
@@ -61,7 +65,7 @@ type Acknowledger interface {
 	Acknowledge()
 }
 
-// A Warner is a Follower that can have problems that do not stop it.
+// A Warner is a Follower that can report non-fatal problems.
 type Warner interface {
 	// Warnings returns the current problems.
 	Warnings() []Warning
@@ -74,7 +78,8 @@ type Warning struct{ Text, Hint string }
 type Follower interface {
 	// Next returns splits that cover the rows after the current position. It does not block or move
 	// the position. It returns io.EOF if the table will never have more rows. An empty split
-	// announces a partition, which then holds back the watermark, or its end.
+	// announces either a new partition or the end of a partition. An announced partition holds back
+	// the watermark.
 	Next(ctx context.Context) ([]connect.TableSplit, error)
 	// Advance moves the position past the splits returned by the last call to Next. It must not
 	// acknowledge them to the source system, because the epoch can still fail and the stream then
@@ -89,8 +94,8 @@ type Follower interface {
 	Close() error
 }
 
-// StreamDescriber is a Followable whose description of a stream differs from its description of a
-// bounded table.
+// StreamDescriber is a Followable that describes a table differently when it is read as a stream
+// than when it is read by a bounded query.
 type StreamDescriber interface {
 	DescribeStream(ctx context.Context, path string, o connect.Options, earlier Resumed) (*Table, error)
 }
@@ -99,7 +104,7 @@ type StreamDescriber interface {
 type Resumed struct {
 	Columns types.Schema
 	Reading *connect.Reading
-	Edited  bool // the query, and possibly its options, changed after the checkpoint
+	Edited  bool // set if the query, and possibly its options, changed after the checkpoint was taken
 }
 
 // A Pinner is a Follower that passes the current splits to Open directly instead of through

@@ -8,9 +8,10 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// pull is like iter.Pull2, but runs the sequence in an ordinary goroutine. A coroutine ends the
-// process if its caller is locked to a thread later on, as happens to a long task on a server (see
-// package turns). The sequence runs only during calls of next and stop.
+// pull is like iter.Pull2, but runs the sequence in an ordinary goroutine. The coroutine that
+// iter.Pull2 uses would crash the process if its caller were later locked to an OS thread, which
+// happens to long tasks on a server (see package turns). The sequence runs only during calls to the
+// returned next and stop functions.
 func pull(seq iter.Seq2[*connect.Batch, error]) (next func() (*connect.Batch, error, bool), stop func()) {
 	type result struct {
 		batch *connect.Batch

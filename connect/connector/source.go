@@ -17,7 +17,8 @@ import (
 
 // A ReadFunc yields the rows of a split in batches of at most scan.BatchRows rows, allocated from
 // scan.Alloc. Each batch has the columns of the scan, and is owned by the consumer once yielded. A
-// pseudo-column may be nil. The function adds the rows that it skips or changes to the statistics.
+// pseudo-column may be nil. The function must count the rows that it skips or changes in the
+// statistics.
 type ReadFunc func(
 	ctx context.Context, split connect.TableSplit, scan connect.Scan, stats *connect.Stats,
 ) iter.Seq2[*connect.Batch, error]

@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/connect/connector"
 )
 
-// A server locks a task to its thread once the task has run for a while, which may be in the middle
-// of a split.
+// A server locks a task to its OS thread once the task has run for a while. This can happen in the
+// middle of a split, and the reader must keep working.
 func TestReaderOnLockedThread(t *testing.T) {
 	for _, calls := range []int{0, 1, 3, 4} {
 		started, ended, rows := false, false, 0

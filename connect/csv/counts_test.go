@@ -110,8 +110,8 @@ func rowsOf(src connect.Source, s connect.Split, scan connect.Scan) (rows [][]st
 	}
 }
 
-// TestCounts reads some splits of a file whose other splits belong to another process, which may or
-// may not have counted them.
+// TestCounts reads some splits of a file. The other splits belong to another process, which may or
+// may not have counted their quotes and lines.
 func TestCounts(t *testing.T) {
 	data := "a,b\n" + strings.Repeat("1,\"x\ny\"\n\"2\",z\n", 40)
 	_, want, err := read(t, data, 0, connect.Options{})
@@ -159,9 +159,9 @@ func TestCounts(t *testing.T) {
 	}
 }
 
-// TestCountAhead checks that the bytes of a split whose quotes and lines were counted in advance
-// are not read again. The bytes must be released if the split is never opened. A split that cannot
-// be read, or is closed before it is counted, must be withdrawn from counting.
+// TestCountAhead tests splits whose quotes and lines are counted in advance. The bytes of such a
+// split must not be read again, and must be released if the split is never opened. If a split
+// cannot be read, or is closed before it is counted, it must be withdrawn from counting.
 func TestCountAhead(t *testing.T) {
 	data := "a,b\n" + strings.Repeat("1,\"x\ny\"\n", 1000)
 	var bytes, from atomic.Int64
@@ -178,7 +178,8 @@ func TestCountAhead(t *testing.T) {
 		src.CountSplit(context.Background(), s, scan, true)
 	}
 	before := bytes.Load()
-	for _, s := range splits[1:4] { // skip the first split, which is reread because its rows exclude the header
+	// skip the first split, which is read again because the header is not part of its rows
+	for _, s := range splits[1:4] {
 		if _, err := rowsOf(src, s, scan); err != nil {
 			t.Fatal(err)
 		}

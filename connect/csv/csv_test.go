@@ -386,8 +386,8 @@ func BenchmarkOpen(b *testing.B) {
 	}
 }
 
-// TestSkipLongLines checks that the skipped lines above a table may be longer than the initial
-// read.
+// TestSkipLongLines checks that lines above a table can be skipped even if they are longer than the
+// initial read.
 func TestSkipLongLines(t *testing.T) {
 	above := strings.Repeat("x", 100_000) + "\n"
 	for _, data := range []string{

@@ -25,8 +25,8 @@ type dialect struct {
 	policy  connect.OnError
 	skip    int    // number of lines before the header or first row; set when a detected layout is reused
 	spare   int    // number of surplus fields in each row, which do not map to columns
-	odd     error  // cause to attach to misplaced-quote errors; nil if there is no fallback reader
-	other   string // likely delimiter if the first row has only one field; used in messages
+	odd     error  // cause to attach to errors for misplaced quotes; nil if there is no fallback reader
+	other   string // the likely delimiter if the first row has only one field; used in error messages
 }
 
 // newDialect builds a dialect from the options. The format is "csv" or "tsv".
@@ -89,8 +89,8 @@ func (d *dialect) setLayout(w *connect.TextLayout) {
 }
 
 // strayQuoteHint returns the hint for a misplaced quote. If the layout was detected, the hint
-// suggests the escape option. That option selects the fallback reader, which accepts such quotes,
-// even if the escape character equals the quote character.
+// suggests the escape option. Setting that option selects the fallback reader, which accepts such
+// quotes. This works even if the escape character equals the quote character.
 func (d *dialect) strayQuoteHint() string {
 	if d.odd != nil {
 		return "escape = '" + strings.ReplaceAll(string(rune(d.quote)), "'", "''") +

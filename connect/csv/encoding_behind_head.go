@@ -8,9 +8,9 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// encodingAfterHead detects the encoding of a file whose beginning is valid UTF-8. It examines the
-// first lines that are not valid UTF-8. If the file also contains non-ASCII UTF-8, the result is
-// Windows-1252, because the decoder for that encoding accepts UTF-8 too.
+// encodingAfterHead detects the encoding of a file that starts with valid UTF-8 but has invalid
+// UTF-8 later. It examines the first few invalid lines. If the file also contains non-ASCII UTF-8,
+// the result is Windows-1252, because the decoder for that encoding accepts UTF-8 too.
 func encodingAfterHead(in scan.Input, from int64) (layout.Encoding, error) {
 	const piece = 256 << 10
 	if in.Size() < 0 { // a stream can be read only once

@@ -12,8 +12,8 @@ import (
 const formulaSigns = "=+-@＝＋－＠"
 
 // escapeFormula puts an apostrophe before text that a spreadsheet could evaluate (CSV injection).
-// The result named quote is true if the field should be quoted, because a spreadsheet that splits
-// lines at a different delimiter could otherwise start a cell in the middle of the text.
+// The result named quote is true if the field should also be quoted. Without quotes, a spreadsheet
+// that splits lines at a different delimiter could start a cell in the middle of the text.
 func escapeFormula(v []byte) (escaped []byte, quote bool) {
 	first, _ := utf8.DecodeRune(bytes.TrimLeftFunc(v, unicode.IsSpace)) // spreadsheets may trim fields
 	if strings.ContainsRune(formulaSigns, first) || len(v) > 0 && (v[0] == '\t' || v[0] == '\r' || v[0] == '\n') {

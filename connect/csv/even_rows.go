@@ -75,8 +75,8 @@ func (m *byteMasks) findEnds(p, want int) []uint32 {
 
 // findEndsInWords is the portable implementation of findEnds. It stores the positions of the set
 // bits of the sep and nl masks in the ends slice. The masks must have at least one word. The
-// argument named from selects the bits to use in the first word, and base is the position of that
-// word.
+// argument named from selects the bits to use in the first word, and the base argument is the
+// position of that word.
 func findEndsInWords(ends []uint32, want int, sep, nl []uint64, from uint64, base uint32) (n int) {
 	for b := range sep {
 		for found := (sep[b] | nl[b]) & from; found != 0; found &= found - 1 {

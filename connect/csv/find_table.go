@@ -19,7 +19,7 @@ type tableInfo struct {
 	start   int64    // offset of the first row
 	in      scan.Input
 	notices []string
-	careful bool // the text is normalized by layout.Rewriter
+	careful bool // set if the text is normalized by layout.Rewriter
 	style   *connect.CSVStyle
 	written func() (*connect.TextLayout, error)
 }
@@ -143,7 +143,7 @@ func (d *dialect) applyLayout(
 	return t, nil
 }
 
-// givenLayout returns the part of the layout that the options set.
+// givenLayout returns the parts of the layout that are specified by the options.
 func (d *dialect) givenLayout(format string, o connect.Options) (layout.GivenLayout, error) {
 	g := layout.GivenLayout{Usual: ',', Skip: -1, Header: o.Header, Names: len(o.Columns)}
 	if format == "tsv" {

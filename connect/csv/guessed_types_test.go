@@ -10,7 +10,7 @@ import (
 )
 
 // TestLeadingZeros checks that the value 007 invalidates an inferred INT type, but is read as 7 if
-// the columns are fixed.
+// the column types are fixed.
 func TestLeadingZeros(t *testing.T) {
 	const data = "n,name\n1,x\n007,y\n"
 	notes := connect.PlanningNotes{

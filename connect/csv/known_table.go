@@ -44,7 +44,7 @@ func OpenTable(in scan.Input, display string, known KnownTable, o connect.Option
 		return nil, connect.WithFile(err, display)
 	}
 	f.Unescape = known.Unescape
-	if o.HasOtherColumns { // widen the types from earlier files to fit this file, not the reverse
+	if o.HasOtherColumns { // widen the types from earlier files to fit this file, rather than the other way around
 		o.KnownColumns = nil
 	}
 	err = d.inferTypes(&f, o, func(unknown []int) error {

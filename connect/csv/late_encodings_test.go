@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 )
 
-// TestEncodingBehindHead puts the first non-UTF-8 text far past the sample. A read with
-// Reading.Careful set must detect its encoding, unless an option specifies one.
+// TestEncodingBehindHead puts the first non-UTF-8 text far past the sample. If Reading.Careful is
+// set, the reader must detect the text's encoding, unless an option specifies the encoding.
 func TestEncodingBehindHead(t *testing.T) {
 	plain := strings.Repeat("1,"+strings.Repeat("x", 1000)+"\n", 300)
 	for _, c := range []struct{ name, rows, encoding, want string }{
@@ -32,8 +32,8 @@ func TestEncodingBehindHead(t *testing.T) {
 	}
 }
 
-// TestOddTextAmongAllRows checks that invalid UTF-8 triggers replanning when all rows of a file or
-// stream are sampled, even in the first row of a batch.
+// TestOddTextAmongAllRows samples all rows of a file or stream. It checks that invalid UTF-8
+// triggers replanning, even if it occurs in the first row of a batch.
 func TestOddTextAmongAllRows(t *testing.T) {
 	row := "1," + strings.Repeat("x", 30) + "\n"
 	for _, stream := range []bool{false, true} {

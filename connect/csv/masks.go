@@ -69,8 +69,9 @@ func zeroBytes(w uint64) uint64 {
 	return (t >> 7) * 0x0102040810204080 >> 56
 }
 
-// prefixXor returns a mask whose bit i is the parity of bits 0 through i of m. For a quote mask,
-// the result covers each opening quote and everything up to, but not including, its closing quote.
+// prefixXor returns a mask whose bit i is the parity of bits 0 through i of m. If m is a mask of
+// quotes, the result has bits set from each opening quote up to, but not including, the closing
+// quote.
 func prefixXor(m uint64) uint64 {
 	m ^= m << 1
 	m ^= m << 2

@@ -29,9 +29,9 @@ func findEnds(ends []uint32, want int, sep, nl []uint64, from uint64, base uint3
 	return findEndsBMI(&ends[0], want, &sep[0], &nl[0], len(sep), from, base)
 }
 
-// findEndsBMI is the assembly version of findEndsInWords. It may find up to one block's worth of
-// positions more than requested, and may write up to eight entries past the last position that it
-// finds.
+// findEndsBMI is the assembly version of findEndsInWords. It may find more positions than
+// requested, by up to one block's worth, and it may write up to eight entries past the last
+// position that it finds.
 //
 //go:noescape
 func findEndsBMI(ends *uint32, want int, sep, nl *uint64, blocks int, from uint64, base uint32) int

@@ -109,7 +109,7 @@ func (d *dialect) locateTable(in scan.Input, display, format string, o connect.O
 }
 
 // inferTypes assigns the column types. It takes them from the options or from the plan if possible,
-// and calls the guess callback for the remaining columns.
+// and calls the given callback to infer the types of the remaining columns.
 func (d *dialect) inferTypes(f *scan.Format, o connect.Options, guess func(unknown []int) error) error {
 	schema := f.Schema
 	known := make(map[string]int, len(o.KnownColumns)) // maps each column name to its index plus one

@@ -151,7 +151,7 @@ func TestPrograms(t *testing.T) {
 func (p program) table(rnd *rand.Rand) (text string, names []string, rows [][]string) {
 	var b strings.Builder
 	width, height := 1+rnd.IntN(6), 1+rnd.IntN(20)
-	if p.comma && width == 1 { // skip this case, since a lone 447,045 could be two fields and is rejected
+	if p.comma && width == 1 { // skip this case, because a lone 447,045 could be two fields and the reader rejects it
 		width = 2
 	}
 	columns := []func() cell{}

@@ -18,7 +18,8 @@ type quoteResolver struct {
 
 func (r *quoteResolver) resolveChunk() {
 	m := r.m
-	// The byte before the chunk either ends a field or is checked by another reader.
+	// Allow a quote at the first byte. The byte before the chunk either ends a field or is checked
+	// by another reader.
 	s := quoteState{mayOpen: 1}
 	if r.inQuote {
 		s.inside = ^uint64(0)

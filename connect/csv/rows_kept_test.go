@@ -28,7 +28,7 @@ func TestRowsKept(t *testing.T) {
 	none, comma, mark, one := ptr(""), ptr(","), ptr("#"), ptr(1)
 	many := strings.Repeat("4,5\n", 30000)
 	for _, tc := range []struct {
-		data, want string // if an error is expected, the want field is a substring of its message
+		data, want string // if an error is expected, the field named want holds a substring of its message
 		o          connect.Options
 	}{
 		{"colour\n#ff0000\nred\n", "colour\n#ff0000\nred", connect.Options{}},
@@ -124,8 +124,8 @@ func TestBytesOfText(t *testing.T) {
 	}
 }
 
-// TestNoticesOfOutliers checks that notices suggest the null option only for short words, and
-// suggest a type only if the column's values can be parsed as that type.
+// TestNoticesOfOutliers checks that notices suggest the null option only for short words. It also
+// checks that they suggest a type only if the column's values can be parsed as that type.
 func TestNoticesOfOutliers(t *testing.T) {
 	for text, want := range map[string]string{
 		"a\n1\n2\n3\n4\n" + strings.Repeat("x", 39) + "\n":                     "(null = 'xxx",

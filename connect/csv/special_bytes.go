@@ -10,7 +10,7 @@ import (
 // specialBytes searches eight bytes at a time for characters that may require quoting: separators,
 // quotes and control characters.
 type specialBytes struct {
-	sep, quote uint64 // each holds its byte repeated eight times
+	sep, quote uint64 // the separator and the quote character, each repeated eight times
 	off        bool   // whether the fast path is disabled because a NULL string is set
 }
 
@@ -33,8 +33,8 @@ func (s specialBytes) hasSpecial(w uint64) bool {
 	return ((w-' '*eachByte)&^w|(sep-eachByte)&^sep|(quote-eachByte)&^quote)&topBits != 0
 }
 
-// inlineFill holds, for each length of an inline string, the bits to set in its two words so that
-// the bytes past its end are not special.
+// inlineFill holds, for each length of an inline string, the bits to set in the string's two words.
+// Setting them keeps the bytes past the end of the string from being treated as special.
 var inlineFill = func() (fill [vec.InlineMax + 1][2]uint64) {
 	for n := range fill {
 		for at := n; at < 16; at++ {

@@ -11,10 +11,11 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// layoutToFollow returns the layout for reading text that is appended to a file with layout l, or
-// an error if the file cannot be streamed. The argument named whole indicates that all quotes above
-// the table are closed. The argument named foreign indicates that some text is not UTF-8 and no
-// encoding was specified. In that case, only the columns without such text can be read.
+// layoutToFollow takes the layout l of a file and returns the layout for reading text that is
+// appended to the file. It returns an error if the file cannot be streamed. The argument named
+// whole indicates that all quotes above the table are closed. The argument named foreign indicates
+// that some text is not UTF-8 and no encoding was specified. In that case, only the columns without
+// such text can be read.
 func layoutToFollow(l layout.Layout, whole, foreign bool) (*connect.TextLayout, error) {
 	fault := func(msg, hint string) (*connect.TextLayout, error) {
 		return nil, &connect.Error{Msg: msg + ", which FOLLOW does not support", Hint: hint}

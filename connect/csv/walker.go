@@ -16,8 +16,8 @@ type walker struct {
 	dialect
 	width int   // required number of fields per row
 	cols  []int // indexes of the columns to locate, ascending
-	// special is the quote character, which starts a field that is not plain. It is 256, which
-	// matches no byte, if quoting is disabled.
+	// special is the quote character, which marks the start of a quoted field. If quoting is
+	// disabled, the value is 256, which matches no byte.
 	special int
 	m       *byteMasks
 	data    []byte
@@ -55,7 +55,7 @@ func (w *walker) Begin(c scan.Chunk) scan.ChunkSummary {
 	w.m.resize(blocks)
 	quote := w.quote
 	if !w.quoting {
-		quote = '\n' // any byte works because the mask is unused
+		quote = '\n' // any byte will do, because the quote mask is not used
 	}
 	sum := classify(c.Data[:blocks*blockBytes], w.sep, quote, w.m)
 	r := quoteResolver{walker: w, start: 0}
@@ -162,8 +162,8 @@ func (w *walker) Count(out *column.Spans, limit int) (rows int, err error) {
 	return rows, err
 }
 
-// fixRowWidth applies the error policy to a row that has the wrong number of fields. If the keep
-// result is true, the row must be padded or truncated; otherwise it is skipped.
+// fixRowWidth applies the error policy to a row that has the wrong number of fields. If the result
+// named keep is true, the row must be padded or truncated; otherwise it is skipped.
 func (w *walker) fixRowWidth(out *column.Spans, p, end, seps int) (keep bool, err error) {
 	if rest := bytes.TrimLeft(w.data[p:end], " \t"); len(rest) == 0 || len(rest) == 1 && rest[0] == '\r' {
 		return false, nil // skip a blank line

@@ -19,7 +19,7 @@ func (f *File) fill(ctx context.Context, b []byte, off int64) error {
 			defer body.Close() //nolint:errcheck // read-only
 			n, err := io.ReadFull(body, b)
 			if b, off = b[n:], off+int64(n); n > 0 {
-				return true, nil // don't back off, since servers may cap the length of a range
+				return true, nil // retry without a backoff, since servers may cap the length of a range
 			}
 			return false, truncatedResponse(err)
 		})

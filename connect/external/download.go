@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// maxDownloadBytes limits the size of the temporary file, because a small encoded body can expand
-// without limit.
+// maxDownloadBytes limits the size of the temporary file, because a small compressed body can
+// expand to any size.
 const maxDownloadBytes = 64 << 30
 
 // Download implements formats.streamedInput. It downloads the entire file to a temporary file,

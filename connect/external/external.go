@@ -38,8 +38,9 @@ type Access struct {
 	// Getenv looks up a setting or secret by the environment variable name that is conventional for
 	// the storage system.
 	Getenv func(name string) string
-	// IsShared indicates that the credentials belong to a server, whose users must not be able to
-	// send them to hosts of their own choice or to name files on the server's disk.
+	// IsShared indicates that the credentials belong to a server. The server's users must not be
+	// able to send the credentials to hosts of their own choice, or to refer to files on the
+	// server's disk.
 	IsShared bool
 	// RootCAs holds the trusted certificate authorities. If nil, the system roots are used.
 	RootCAs *x509.CertPool
@@ -70,8 +71,8 @@ type Output interface {
 	io.Writer
 	// Prepare finishes uploading the content without making it visible.
 	Prepare() error
-	// Require makes Commit fail with an error that matches ErrChanged unless the precondition holds
-	// at commit time.
+	// Require adds a precondition. If the precondition does not hold at commit time, Commit fails
+	// with an error that matches ErrChanged.
 	Require(p Precondition)
 	// Commit makes the file visible atomically. After Commit, Abort does nothing.
 	Commit() error
@@ -94,7 +95,7 @@ type DirectoryLocker interface {
 	LockDirectory(ctx context.Context, address string) (held context.Context, unlock func(), err error)
 }
 
-// A Precondition is the state of a file at the time a read-modify-write operation read it.
+// A Precondition describes a file as a read-modify-write operation found it when reading it.
 type Precondition struct {
 	Absent  bool   // the file did not exist
 	Version string // the version that was read, if the file existed
@@ -116,7 +117,7 @@ type File struct {
 	// file.
 	Ranges bool
 	Head   []byte        // the first bytes of the file, already received
-	Rest   io.ReadCloser // the part of the body that follows Head, if Ranges is false; nil if not yet requested
+	Rest   io.ReadCloser // if Ranges is false, the rest of the body after Head; nil if not yet requested
 	// Fetch requests the byte range [off, end) of this version of the file. It may return fewer
 	// bytes.
 	Fetch func(ctx context.Context, off, end int64) (io.ReadCloser, error)
@@ -130,7 +131,7 @@ type File struct {
 // errors.Is.
 var ErrChanged = errkind.Conflict.New("the file has changed since it was opened")
 
-// A TemporaryError is a failure that may succeed on retry.
+// A TemporaryError is an error from an operation that may succeed if it is retried.
 type TemporaryError struct {
 	Err   error
 	After time.Duration // retry delay requested by the server; 0 if unspecified

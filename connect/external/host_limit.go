@@ -9,7 +9,8 @@ import (
 const maxRequestsPerHost = 16
 
 // hostLimit limits the concurrent requests to each host. http.Transport.MaxConnsPerHost is not
-// suitable because it also counts streamed files, so a query with many of them open would deadlock.
+// suitable because it also counts the connections of streamed files, so a query with many such
+// files open would deadlock.
 type hostLimit struct {
 	mu    sync.Mutex
 	hosts map[string]*hostSlots

@@ -86,15 +86,15 @@ func (h HTTPFile) open(ctx context.Context, version string) (*File, error) {
 }
 
 // canContinue reports whether the response to the first range request can safely be used as the
-// start of the file. If not, the file is requested again without a range.
+// start of the file. If it cannot, the file is requested again without a range.
 func (h HTTPFile) canContinue(response *http.Response, pinned string) bool {
 	part, err := partOf(response)
 	switch {
 	case err != nil, response.StatusCode == http.StatusRequestedRangeNotSatisfiable:
 		return false
 	case !part.ranged:
-		// A body of exactly the requested length may be a partial response that is not labeled as
-		// such.
+		// A body of exactly the requested length may be a partial response, even if it is not
+		// labeled as partial.
 		return part.size != HeadBytes && response.Header.Get("Content-Range") == ""
 	case part.from != 0, part.size < 0:
 		return false
@@ -195,7 +195,7 @@ func parseContentRange(h http.Header) (part filePart, ok bool) {
 	}
 	part = filePart{from: int64(from), end: int64(to) + 1, size: -1, ranged: true}
 	if size, err := strconv.ParseUint(strings.TrimSpace(total), 10, 62); err == nil {
-		// Some servers echo the requested end, even past the end of the file.
+		// Some servers echo the requested end offset, even if it is past the end of the file.
 		part.size, part.end = int64(size), min(part.end, int64(size))
 	}
 	return part, part.from < part.end

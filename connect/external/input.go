@@ -13,7 +13,7 @@ import (
 // Request sizes and readahead limits for a single file.
 const (
 	chunkBytes  = 2 << 20
-	firstAhead  = 4        // number of chunks prefetched at first; small in case the query stops early
+	firstAhead  = 4        // number of chunks prefetched at first; kept small in case the query stops early
 	maxAhead    = 8        // maximum readahead, in chunks
 	maxKept     = 96 << 20 // maximum bytes of chunks in memory or in flight
 	singleBytes = 64 << 10 // minimum request size outside prefetched ranges
@@ -30,7 +30,8 @@ func NewInput(ctx context.Context, f *File, address string, cache *Cache, explai
 		if len(f.Encodings) == 0 {
 			return in
 		}
-		in.explain = func(err error) error { return err } // the stream wrapper converts errors instead
+		// leave errors unchanged here, because the stream wrapper converts them
+		in.explain = func(err error) error { return err }
 		in.Prefetch(0, f.Size)
 		return newStreamInput(io.NopCloser(io.NewSectionReader(in, 0, f.Size)), f, cancel, explain)
 	}
@@ -223,7 +224,8 @@ func (in *rangedInput) read(b []byte, off int64) (int, error) {
 }
 
 // request returns chunk k of range p, starting to fetch it if necessary. It returns nil if the
-// chunk is not needed yet and would exceed maxKept. The caller must hold in.mu.
+// chunk is not needed yet and fetching it would exceed the maxKept limit. The caller must hold
+// in.mu.
 func (in *rangedInput) request(p *prefetchRange, k int, needed bool) *chunk {
 	in.clock++
 	if have := p.chunks[k]; have != nil {
@@ -253,8 +255,8 @@ func (in *rangedInput) request(p *prefetchRange, k int, needed bool) *chunk {
 	return got
 }
 
-// dropOldest evicts the least recently used chunks and reports whether the given number of
-// additional bytes now fits. The caller must hold in.mu.
+// dropOldest evicts the least recently used chunks and reports whether there is now room for the
+// given number of additional bytes. The caller must hold in.mu.
 func (in *rangedInput) dropOldest(size int64) bool {
 	for in.kept+size > maxKept {
 		var oldest **chunk

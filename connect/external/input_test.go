@@ -127,8 +127,8 @@ func TestBrokenAnswers(t *testing.T) {
 	}
 }
 
-// TestLastingFaults checks that permanent errors are not retried, that retries are limited, and
-// that a download without a version is not resumed.
+// TestLastingFaults checks that permanent errors are not retried and that retries are limited. It
+// also checks that a download is not resumed if the file has no version.
 func TestLastingFaults(t *testing.T) {
 	errLost := errors.New("lost")
 	for name, c := range map[string]struct {

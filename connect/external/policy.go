@@ -120,8 +120,9 @@ func allows(entry, address string) bool {
 	}
 	dir := strings.TrimSuffix(e.Path, "/")
 	isBelow := func(p string) bool { return p == dir || strings.HasPrefix(p, dir+"/") }
-	// Web servers resolve "..". Some object stores do too, but S3 itself and databases do not, so
-	// their paths must be under the prefix in both interpretations.
+	// Web servers resolve ".." in paths. Some object stores do too, but S3 itself and databases do
+	// not. For URLs other than web URLs, the path must therefore be under the prefix whether or not
+	// ".." is resolved.
 	isWeb := a.Scheme == "http" || a.Scheme == "https"
 	return dir == "" || isBelow(path.Clean("/"+a.Path)) && (isWeb || isBelow(a.Path))
 }

@@ -11,9 +11,9 @@ import (
 	"testing"
 )
 
-// TestProxy checks that requests go through the operator's proxy, whatever the proxy's address,
-// unless they target a forbidden IP address. The requests run in a subprocess because a process
-// reads its proxy settings only once.
+// TestProxy checks that requests go through the operator's proxy unless they target a forbidden IP
+// address. The proxy itself may have any address. The requests run in a subprocess because a
+// process reads its proxy settings only once.
 func TestProxy(t *testing.T) {
 	if os.Getenv("RAINSQL_TEST_PROXIED") != "" {
 		requestByProxy(t)

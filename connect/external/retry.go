@@ -12,7 +12,7 @@ import (
 // Retry limits. A failing call is retried for about 30 seconds in total.
 const (
 	maxAttempts = 10
-	maxTimeouts = 3 // low because each timeout is itself a long wait
+	maxTimeouts = 3 // kept low, because each timeout already involves a long wait
 	firstPause  = 50 * time.Millisecond
 	maxPause    = 30 * time.Second
 )

@@ -17,8 +17,9 @@ import (
 
 const (
 	dialTimeout = 10 * time.Second
-	// defaultTimeout limits both the wait for a response and each stall within its body. It is long
-	// because some servers generate an export before sending the first byte.
+	// defaultTimeout limits both the wait for a response and the duration of each stall while the
+	// body is being read. It is long because some servers generate an export before sending the
+	// first byte.
 	defaultTimeout  = 2 * time.Minute
 	timeoutVariable = "RAINSQL_HTTP_TIMEOUT"
 )

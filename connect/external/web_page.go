@@ -13,7 +13,8 @@ var pageTags = []string{
 }
 
 // IsWebPage reports whether the given first bytes are the start of an HTML page, such as the login
-// page of a proxy. The media type alone is not enough: many scripts send data as text/html.
+// page of a proxy. The media type alone is not reliable, because many server-side scripts send data
+// as text/html.
 func IsWebPage(head []byte, mediaType string) bool {
 	labelled := mediaType == "text/html" || mediaType == "application/xhtml+xml"
 	text := string(bytes.ToLower(bytes.TrimPrefix(head, []byte("\xEF\xBB\xBF"))))

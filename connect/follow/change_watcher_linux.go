@@ -64,8 +64,8 @@ func (a *changeWatcher) watch(dirs map[string]bool) {
 	})
 }
 
-// wait blocks until the earliest wake-up time that the argument w allows, taking into account the
-// events that arrive.
+// wait blocks until it is time for the next poll. The wake-up time depends on the wait window w and
+// on the events that arrive in the meantime.
 func (a *changeWatcher) wait(ctx context.Context, w waitWindow) error {
 	if a.f == nil {
 		return sleep(ctx, w.latest)
@@ -84,7 +84,7 @@ func (a *changeWatcher) wait(ctx context.Context, w waitWindow) error {
 		if err := a.f.SetReadDeadline(began.Add(until)); err != nil {
 			return err
 		}
-		if ctx.Err() != nil { // SetReadDeadline may have overwritten the cancellation
+		if ctx.Err() != nil { // SetReadDeadline may have overwritten the deadline that the cancellation set
 			break
 		}
 		moved := false

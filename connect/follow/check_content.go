@@ -13,7 +13,8 @@ const (
 	coarseTick = 2 * time.Second
 )
 
-// isSettled reports whether the modification time is old enough that another write would change it.
+// isSettled reports whether a file's modification time is old enough that another write would be
+// sure to change it.
 func isSettled(s fileStat, now time.Time) bool {
 	age := now.Sub(time.Unix(0, s.mod)).Abs()
 	return age > coarseTick || age > tick && s.mod%int64(time.Second) != 0
@@ -23,7 +24,7 @@ func isSettled(s fileStat, now time.Time) bool {
 // when a writer continues at its old offset after a copy-and-truncate rotation.
 const minSparseSize = 1 << 20
 
-// hasContent reports whether the file still starts with the content c. It compares bytes rather
+// hasContent reports whether a file still starts with the known content c. It compares bytes rather
 // than sizes, because a truncated file may have grown past the read offset since the last poll.
 func (f *Follower) hasContent(c *content, s fileStat) bool {
 	if s.size < c.read {
@@ -89,7 +90,7 @@ func (f *Follower) takeFingerprints(c *content) bool {
 		c.first = c.first[:n]
 	}
 	last, ok := fingerprintAt(h.f, c.size)
-	if !ok || !c.isIntact(h.f) || !head.matches(h.f) { // the file is unreadable or was truncated since the stat
+	if !ok || !c.isIntact(h.f) || !head.matches(h.f) { // the file is unreadable, or was truncated after the stat call
 		f.noticeUnreadable(c, h.f)
 		c.settled = false
 		f.pacing.pause = 0

@@ -160,7 +160,7 @@ func TestCompressedCopy(t *testing.T) {
 }
 
 // TestNoRoomForUnpackedCopy checks what happens if the unread rows of a compressed copy cannot be
-// decompressed. The failure must be recorded, and the file's content must be treated as ended.
+// decompressed. The failure must be recorded, and the follower must stop reading that file.
 func TestNoRoomForUnpackedCopy(t *testing.T) {
 	const text = "one\ntwo\n"
 	var packed bytes.Buffer

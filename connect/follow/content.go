@@ -6,19 +6,19 @@ import (
 	"time"
 )
 
-// A content is one generation of a file's data, which lasts from the file's creation or last
-// truncation. Only the follower modifies it, while holding its lock.
+// A content is one generation of a file's data. A generation starts when the file is created or
+// truncated. Only the follower modifies a content, and it holds its lock while doing so.
 type content struct {
 	id       uint64
 	name     string // the file's name when it was first seen, in the same form as the glob
-	home     string // path at which the glob first matched
+	home     string // path at which the glob first matched the file
 	realHome string // the home path with symlinks resolved; rotated names are derived from it
-	path     string // path at which the glob last matched
+	path     string // path at which the glob last matched the file
 	file     string // the path field with symlinks resolved
 	key      Key
 	whole    bool // the file can be read only in its entirety
 
-	read    int64           // offset up to which the caller has committed
+	read    int64           // offset up to which the caller has committed the data
 	size    int64           // size at the last poll
 	mod     int64           // modification time; compared only for equality
 	meta    int64           // inode change time
@@ -28,18 +28,18 @@ type content struct {
 	last    FileFingerprint // fingerprint of the final bytes at the time of the last listing
 
 	first       []byte    // the first bytes, if this process has read them
-	predecessor *content  // the previous content at this path, which this content may turn out to continue
+	predecessor *content  // the previous content at this path; this content may turn out to be its continuation
 	since       time.Time // time of the poll that first found the file
-	deferredAt  uint64    // the last poll that held this content back because another file may continue it
+	deferredAt  uint64    // number of the last poll that held this content back because it may continue in another file
 
 	round       uint64    // last poll in which the glob matched the file
 	changed     time.Time // time of the last poll that saw a change
-	away        time.Time // when the file left its home path; zero if still there
+	away        time.Time // when the file was moved away from its home path; zero if it is still there
 	missed      time.Time // when the glob stopped matching; zero if it still matches
-	listed      int64     // size when last listed
-	retry       bool      // the caller could not read the listed bytes
+	listed      int64     // size of the file when it was last reported to the caller
+	retry       bool      // set if the caller could not read the bytes that were reported to it
 	ended       bool      // no more data is expected
-	endReported bool      // the caller has been notified of the end
+	endReported bool      // set once the caller has been notified that the content has ended
 	resumed     bool      // the content was restored from a checkpoint, and its file has not been found yet
 	removed     bool      // the file has been unlinked
 	gone        bool      // the data is no longer accessible
@@ -84,8 +84,8 @@ func (c *content) update(s fileStat, now time.Time) bool {
 // markLost records that the unread data is no longer accessible.
 func (c *content) markLost() { c.gone, c.ended, c.size = true, true, c.read }
 
-// hasUpdates reports whether the content has new data, or has ended, without the caller having been
-// notified yet.
+// hasUpdates reports whether the content has new data or has ended since the caller was last
+// notified.
 func (c *content) hasUpdates() bool {
 	if c.whole && !c.ended {
 		return false
@@ -113,9 +113,9 @@ func (c *content) endsAt(idleTime time.Duration) (at time.Time, ok bool) {
 // isReported reports whether the content has ever been returned to the caller.
 func (c *content) isReported() bool { return c.listed > 0 || c.read > 0 }
 
-// canBeForgotten reports whether a content that no longer matches the glob can be dropped. Such a
-// content is retained for a while, so that compressed copies of it can be recognized, and because a
-// poll can miss a file that is being renamed.
+// canBeForgotten reports whether the follower can drop a content that no longer matches the glob.
+// Such a content is retained for a while, for two reasons: compressed copies of it must be
+// recognized, and a poll can miss a file that is being renamed.
 func (c *content) canBeForgotten(now time.Time) bool {
 	return c.ended && c.read >= c.size && now.Sub(c.changed) > endedFileTime &&
 		now.Sub(cmp.Or(c.missed, c.away)) > endedFileTime

@@ -9,8 +9,8 @@ import (
 // ago returns the time that is d before the fixed reference time of these tests.
 func ago(d time.Duration) time.Time { return time.Unix(1e9, 0).Add(-d) }
 
-// TestHasNews checks that new bytes are reported once, and that the end of a file is reported only
-// if the file itself was reported to the caller earlier.
+// TestHasNews checks that new bytes are reported once. It also checks that the end of a file is
+// reported only if the caller has already been notified of the file.
 func TestHasNews(t *testing.T) {
 	for i, tt := range []struct {
 		c    content
@@ -110,8 +110,9 @@ func TestUpdate(t *testing.T) {
 	}
 }
 
-// TestIsSettled checks that a modification time counts as settled once its age exceeds the file
-// system's timestamp resolution. For whole-second timestamps, the resolution may be two seconds.
+// TestIsSettled checks that a modification time is considered reliable once its age exceeds the
+// file system's timestamp resolution. For whole-second timestamps, the resolution may be two
+// seconds.
 func TestIsSettled(t *testing.T) {
 	now := time.Unix(1000, 500_000_000)
 	for mod, want := range map[time.Time]bool{
@@ -139,9 +140,10 @@ func TestContinuedIn(t *testing.T) {
 		text string
 		want bool
 	}{
-		"the same":                         {known, text, true},
-		"with more":                        {known, text + "more\n", true},
-		"shorter than it was":              {known, text[:2500], true}, // some writers roll back unread data
+		"the same":  {known, text, true},
+		"with more": {known, text + "more\n", true},
+		// some writers roll back data that the follower has not read yet
+		"shorter than it was":              {known, text[:2500], true},
 		"shorter than what was read":       {known, text[:1999], false},
 		"with another end":                 {known, text[:3199] + "x", false},
 		"with another line behind":         {known, text[:2500] + "x" + text[2501:], false},

@@ -21,12 +21,12 @@
 //   - If a file is rewritten with its old rows plus new ones, as by rsync, cp or rainsql fs put -f,
 //     only the new rows are read.
 //   - If a file is rewritten with different rows, all of its rows count as new. A notice is issued
-//     if this happens again.
+//     if this happens more than once.
 //   - If a Parquet, Arrow or compressed file is rewritten, all of its rows are read and a notice is
 //     issued.
 //   - A final row without a newline is read once its file is rotated or removed. In the store,
 //     where the file can still be appended to, the row is read when the job is drained.
 //   - If a file in a cluster's store is replaced, renamed or removed, its old content is still read
-//     to the end. The servers keep the last 128 such contents, so a paused or failing job may miss
-//     some, in which case a notice is issued.
+//     to the end. The servers keep only the last 128 such file versions, so a paused or failing job
+//     may miss some of them. In that case, a notice is issued.
 package follow

@@ -23,7 +23,7 @@ type lineReader struct {
 }
 
 // look polls and reads until the follower finds nothing more. If a file cannot be read, the next
-// call retries it first, unless it was truncated.
+// call retries that file first, unless the file was truncated.
 func (r *lineReader) look(t *testing.T, f *Follower) error {
 	for still := 0; still < 2 || f.holdsBack(); still++ {
 		list, err := f.FindChanges(t.Context())
@@ -67,9 +67,9 @@ func (r *lineReader) take(f *Follower, x File) (err error) {
 	return nil
 }
 
-// TestFailedCalls fails each of a follower's system calls once while logs grow and rotate. The
-// error may be returned, but continuing with the same follower or a resumed one must yield every
-// line exactly once.
+// TestFailedCalls makes each of a follower's system calls fail once while logs grow and rotate. The
+// follower may return the error. Afterward, every line must still be read exactly once, whether the
+// test continues with the same follower or resumes with a new one.
 func TestFailedCalls(t *testing.T) {
 	for at, more := 1, true; more; at++ {
 		resumed := at%2 == 0

@@ -7,7 +7,8 @@ type Key struct {
 	Born     int64
 }
 
-// local returns the key without the device number, which can change on remount.
+// local returns the key without the device number, because that number can change when the file
+// system is remounted.
 func (k Key) local() Key { return Key{Ino: k.Ino, Born: k.Born} }
 
 // fileStat holds a file's metadata.
@@ -15,7 +16,7 @@ type fileStat struct {
 	key     Key
 	size    int64
 	mod     int64 // modification time in nanoseconds
-	changed int64 // inode change time, which cannot be forged; 0 if unknown
+	changed int64 // inode change time, which programs cannot set; 0 if unknown
 	regular bool
 	removed bool // the file has been unlinked
 }

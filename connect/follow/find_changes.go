@@ -17,7 +17,8 @@ type scanState struct {
 	fresh     []matchedFile   // matching files that were not previously known
 	moved     int             // number of files that moved or disappeared
 	realHomes map[string]bool // original names, before any rotation, of all previously known files
-	cut       []*content      // contents that were truncated, or that vanished while they were not open
+	// contents whose files were truncated, or vanished while the follower did not have them open
+	cut []*content
 
 	// These caches are filled on demand, so that a directory is not read once per file when many
 	// files disappear at the same time.
@@ -26,8 +27,8 @@ type scanState struct {
 	beside   map[string]map[string][]matchedFile // rotated files, by directory and unrotated name
 }
 
-// FindChanges returns the files that have grown or ended since they were last listed. Contents that
-// share a name are returned oldest first.
+// FindChanges returns the files that have grown or ended since FindChanges last returned them.
+// Files that share a name are returned oldest first.
 func (f *Follower) FindChanges(ctx context.Context) ([]File, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -42,7 +43,8 @@ func (f *Follower) FindChanges(ctx context.Context) ([]File, error) {
 	now := time.Now()
 	f.look = scanState{began: now, before: cmp.Or(f.looked, now)}
 	f.looked = now
-	for pass, known := 0, 0; pass < 3; pass++ { // one pass can miss a file that is being renamed
+	// make several passes, because one pass can miss a file that is being renamed
+	for pass, known := 0, 0; pass < 3; pass++ {
 		found, err := f.matchingFiles()
 		if err != nil {
 			return nil, err
@@ -137,8 +139,8 @@ func (f *Follower) update(c *content, s fileStat) {
 	}
 }
 
-// hasTrailer reports whether a file ends with the trailer of its format. A file that is no longer
-// than two trailers does not count, because formats also start with those bytes.
+// hasTrailer reports whether a file ends with the trailer of its format. The file must be more than
+// twice as long as the trailer, because such formats also start with the same bytes.
 func (f *Follower) hasTrailer(c *content) bool {
 	if f.o.Trailer == nil {
 		return false

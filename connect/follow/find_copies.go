@@ -6,7 +6,7 @@ import (
 	"os"
 )
 
-const maxRotationSet = 2000 // maximum number of rotated files of one log; larger sets are not searched for copies
+const maxRotationSet = 2000 // maximum number of rotated files per log; a larger set is not searched for copies
 
 // rotatedSiblings returns the known files that were rotated from the same original name as the
 // given path.
@@ -16,7 +16,7 @@ func (f *Follower) rotatedSiblings(path string) []*content {
 		for _, c := range f.all {
 			stem, _ := splitRotatedName(c.realHome)
 			f.look.siblings[stem] = append(f.look.siblings[stem], c)
-			// app.log, once renamed to app.1.log, may become app.1.log.gz
+			// after app.log is renamed to app.1.log, it may be compressed to app.1.log.gz
 			if now, _ := splitRotatedName(c.path); now != stem {
 				f.look.siblings[now] = append(f.look.siblings[now], c)
 			}
@@ -51,8 +51,8 @@ func (f *Follower) isCopy(p matchedFile) bool {
 	return false
 }
 
-// beginsWithFile reports whether the input, up to the given size, is a prefix of content c. It
-// compares only the first and last bytes.
+// beginsWithFile reports whether the first bytes of the input, up to the given size, are a prefix
+// of content c. It compares only the start and the end of that range.
 func (f *Follower) beginsWithFile(c *content, in io.ReaderAt, size int64) bool {
 	if c.gone || size == 0 || size > c.size || size >= c.head.End && !c.head.matches(in) {
 		return false
@@ -65,8 +65,8 @@ func (f *Follower) beginsWithFile(c *content, in io.ReaderAt, size int64) bool {
 	return ok && last.matches(h.f)
 }
 
-// isHeldBack reports whether content c should be skipped, for now or permanently, because it may be
-// a copy of a file that was already read. A duplicate counts as a copy only if the original is
+// isHeldBack reports whether content c may be a copy of a file that was already read, and should
+// therefore be skipped for now or permanently. A duplicate counts as a copy only if the original is
 // removed at about the same time. Otherwise, identical files are treated as distinct.
 func (f *Follower) isHeldBack(c *content) bool {
 	all := f.rotatedSiblings(c.realHome)
@@ -110,15 +110,15 @@ func (f *Follower) isUnchanged(c *content) bool {
 	return err == nil && c.isIntact(h.f)
 }
 
-// canBeginWith reports whether the given leading bytes are consistent with content c, that is,
-// whether one could be a prefix of the other.
+// canBeginWith reports whether the given leading bytes are consistent with content c. They are
+// consistent if either one could be a prefix of the other.
 func (c *content) canBeginWith(first []byte) bool {
 	return len(first) > 0 && (len(first) < c.head.Len || c.head.matches(bytes.NewReader(first)))
 }
 
 // isCopyOf reports whether a file is a copy of another content, given that their first bytes
-// already match. A compressed file is checked only if the verify flag is set, because that requires
-// decompressing it.
+// already match. A compressed file is checked only if the verify flag is set, because the check
+// requires decompressing the file.
 func (f *Follower) isCopyOf(file *os.File, c, other *content, verify bool) bool {
 	if compressionExt(c.path) == "" {
 		return f.beginsWithFile(other, file, c.size)

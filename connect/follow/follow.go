@@ -15,23 +15,25 @@ import (
 
 // Options configures a Follower. The zero value is suitable for log files.
 type Options struct {
-	// Whole reports whether the named file can be read only in its entirety. Such a file is listed
-	// once, after it has stopped changing. If Whole is nil, all files are read incrementally.
+	// Whole reports whether the named file can be read only in its entirety. FindChanges returns
+	// such a file once, after it has stopped changing. If Whole is nil, all files are read
+	// incrementally.
 	Whole func(name string) bool
-	// Trailer returns the bytes that end a complete file of that kind, or "" if there are none. A
-	// file with its trailer is listed without waiting for it to stay unchanged. Trailer may be nil.
+	// Trailer returns the bytes that mark the end of a complete file of the named file's format, or
+	// "" if the format has no such marker. FindChanges returns a file that ends with its trailer
+	// right away, without waiting for the file to stop changing. Trailer may be nil.
 	Trailer func(name string) string
 	// Notice is called once for each non-fatal problem, such as an unreadable file or a missing
 	// directory. It is called during FindChanges and must not call the follower.
 	Notice func(error)
 	// Truncated is called for each truncated file, and receives the number of unread bytes that
-	// were lost. The number is 0 if a copy contains those bytes or no unread bytes were seen. It
-	// does not include bytes written since the last poll. Truncated has the same restrictions as
-	// Notice, and may be nil.
+	// were lost. The number is 0 if those bytes still exist in a copy of the file, or if the
+	// follower had not seen any unread bytes. It does not include bytes written since the last
+	// poll. Truncated has the same restrictions as Notice, and may be nil.
 	Truncated func(name string, unread int64)
 	// Quiet is how long a rotated or removed file must go without growing before it is considered
 	// ended, since its writer may not have noticed the rotation yet. A file that duplicates another
-	// is held back for the same duration, because it may be a copy whose original is about to be
+	// is held back for the same duration. It may be a copy, and the original may be about to be
 	// truncated or removed. The default is 1 second.
 	Quiet time.Duration
 	// Open is the maximum number of files to keep open. The default is half of the process's limit.
@@ -39,8 +41,9 @@ type Options struct {
 }
 
 const (
-	Still         = 200 * time.Millisecond // how long a file that is read in its entirety must be unchanged
-	endedFileTime = time.Minute            // how long to track an ended file that no longer matches the glob
+	// how long a file must stay unchanged before it is read, if it can be read only in its entirety
+	Still         = 200 * time.Millisecond
+	endedFileTime = time.Minute // how long to track an ended file that no longer matches the glob
 )
 
 // A Follower follows the files that match one glob. It is safe for concurrent use.
@@ -88,8 +91,8 @@ func New(pattern string, o Options) (*Follower, error) {
 }
 
 // Read records that the caller has consumed a file up to the given offset. FindChanges does not
-// list the remainder again until the file grows or ends. A caller that reads a file in portions
-// must therefore keep using the File that it already has.
+// list the remainder again until the file grows or ends. A caller that reads a file in several
+// steps must therefore keep using the File value that it already has.
 func (f *Follower) Read(id uint64, to int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -98,8 +101,8 @@ func (f *Follower) Read(id uint64, to int64) {
 	}
 }
 
-// Unread returns the files that have unconsumed bytes, including files that have not been listed
-// yet because they may still change or may be copies. Only the ID and Name fields are set.
+// Unread returns the files that have unconsumed bytes, including files that FindChanges has not
+// returned yet because they may still change or may be copies. Only the ID and Name fields are set.
 func (f *Follower) Unread() (list []File) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -111,7 +114,7 @@ func (f *Follower) Unread() (list []File) {
 	return list
 }
 
-// IsHoldingBack reports whether a file has bytes that FindChanges has not listed yet, because the
+// IsHoldingBack reports whether a file has bytes that FindChanges has not reported yet, because the
 // file may still change or may be a copy.
 func (f *Follower) IsHoldingBack() bool {
 	f.mu.Lock()

@@ -15,9 +15,9 @@ import (
 
 // A matchedFile is a file that matches the glob.
 type matchedFile struct {
-	name     string // in the same form as the glob
+	name     string // the file's name, written in the same form as the glob
 	path     string
-	home     string // previous path, if the glob does not match the current one
+	home     string // the file's previous path, if its current path does not match the glob
 	realHome string // the home path with symlinks resolved
 	fileStat
 }
@@ -68,7 +68,8 @@ func (f *Follower) pathAsInPattern(path string) string {
 	return strings.TrimSuffix(f.written, "/") + "/" + rest
 }
 
-// notice reports a problem, unless the same problem was the last one reported for the same subject.
+// notice reports a problem, unless it repeats the last problem that was reported for the same
+// subject.
 func (f *Follower) notice(subject string, err error) {
 	if f.notified[subject] == err.Error() {
 		return

@@ -15,8 +15,8 @@ import (
 
 // A File describes a file as of one poll.
 type File struct {
-	ID    uint64 // identifies the content; stable across Resume
-	Name  string // name when first seen, in the same form as the glob
+	ID    uint64 // identifies the file's content; stays the same after Resume
+	Name  string // the file's name when it was first seen, written in the same form as the glob
 	From  int64  // next read offset; initially 0, or the end of a leading hole of 1 MB or more
 	Size  int64  // size at the time of the poll
 	Ended bool   // no more data is expected, so the last row needs no newline
@@ -79,7 +79,7 @@ func (in *input) ReadAt(p []byte, off int64) (int, error) {
 }
 
 // acquire returns the open file for content c. The file stays open until it is released. It also
-// returns fingerprints that the file will match unless it has been truncated.
+// returns the content's fingerprints. If the file does not match them, it has been truncated.
 func (f *Follower) acquire(c *content) (*openFileHandle, [2]FileFingerprint, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -94,7 +94,7 @@ func (f *Follower) acquire(c *content) (*openFileHandle, [2]FileFingerprint, err
 	return h, [2]FileFingerprint{c.head, c.last}, nil
 }
 
-// listAgain makes the next poll list content c again.
+// listAgain makes the next poll report content c to the caller again.
 func (f *Follower) listAgain(c *content) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -7,12 +7,12 @@ import (
 
 const (
 	minPause    = 5 * time.Millisecond   // minimum delay between polls
-	idleBackoff = 100 * time.Millisecond // maximum delay after a write event, which may be for another file
+	idleBackoff = 100 * time.Millisecond // maximum delay after a write event; the event may be for an unrelated file
 	maxPause    = time.Second            // maximum delay when there are no events
 
 	maxLookShare     = 50               // slow polls are spaced to use at most 1/50 of the time
 	slowWatchPause   = 10 * time.Second // upper bound on the delay caused by maxLookShare
-	minPauseWhenBusy = 4                // minimum delay after an event, as a multiple of the poll's cost
+	minPauseWhenBusy = 4                // minimum delay after an event, as a multiple of the last poll's duration
 )
 
 // A lookSchedule determines when to poll next.

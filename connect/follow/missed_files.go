@@ -2,9 +2,9 @@ package follow
 
 import "path/filepath"
 
-// findMissedFiles finds contents that were created and rotated between two polls, and so were never
-// seen under their original name. Such contents show up as new rotated files once the followed file
-// has been rotated.
+// findMissedFiles finds files that were created and then rotated between two polls, so that no poll
+// saw them under their original name. Such files appear as new rotated files after the followed
+// file has been rotated.
 func (f *Follower) findMissedFiles() (added []matchedFile) {
 	changed := map[string]*rotationDir{}
 	for dir, known := range f.dirs {
@@ -35,7 +35,8 @@ func (f *Follower) findMissedFiles() (added []matchedFile) {
 			if known.isIgnored(p.key) || taken || f.current[p.key] != nil {
 				continue
 			}
-			if c := f.copyOfRemoved(p); c != nil { // a copy replaced the file and was rotated before any poll saw it
+			// a copy replaced the followed file, and was then rotated before any poll saw it
+			if c := f.copyOfRemoved(p); c != nil {
 				f.replaceFile(c, p)
 				continue
 			}
@@ -61,12 +62,13 @@ type rotatedFileKind int
 
 const (
 	needless  rotatedFileKind = iota // a copy or an unrelated file
-	undecided                        // deferred to the next poll
-	missed                           // data of the followed file that earlier polls missed
+	undecided                        // the decision is deferred to the next poll
+	missed                           // the file has data from the followed log that earlier polls missed
 )
 
-// classifyRotated classifies a rotated file. Its arguments include the current and previous
-// contents of the file that has the original, unrotated name. Either content may be nil.
+// classifyRotated classifies a rotated file. The arguments named current and previous are the
+// current and the previous content of the file that has the original, unrotated name. Either
+// content may be nil.
 func (f *Follower) classifyRotated(p matchedFile, current, previous *content) rotatedFileKind {
 	// use the previous poll's time, since this poll may have been delayed
 	if current != nil && (previous == nil || f.look.before.Sub(previous.away) > f.o.Quiet) {
@@ -75,16 +77,18 @@ func (f *Follower) classifyRotated(p matchedFile, current, previous *content) ro
 	switch {
 	case previous == nil || compressionExt(p.path) != "":
 		return needless
-	case p.size == 0: // may be a copy in progress
+	case p.size == 0: // an empty file may be a copy that is still being written
 		return undecided
 	case f.isCopy(p):
-		return f.needlessUnlessRotated(current) // since then, the copy may have replaced the file and gained more rows
+		// the copy may since have replaced the followed file and gained more rows
+		return f.needlessUnlessRotated(current)
 	}
 	return missed
 }
 
-// needlessUnlessRotated returns the kind undecided if the current content has been rotated since
-// this poll started, and the kind needless otherwise. The current content may be nil.
+// needlessUnlessRotated returns the value named undecided if the current content has been rotated
+// since this poll started. Otherwise it returns the value named needless. The current content may
+// be nil.
 func (f *Follower) needlessUnlessRotated(current *content) rotatedFileKind {
 	if current == nil {
 		return needless

@@ -67,7 +67,7 @@ func TestCopyOfGrowingFile(t *testing.T) {
 	r.exactly(l.must)
 }
 
-// A copy is read as a separate file if the original stays in place.
+// A copy of a file is read as a separate file if the original stays in place.
 func TestEqualFilesAreTwo(t *testing.T) {
 	l := newLogger(t)
 	l.burst("app.log", 10)
@@ -310,9 +310,9 @@ func TestTruncatedWhileItIsRead(t *testing.T) {
 	}
 }
 
-// TestSameBeginning rewrites a file so that it starts with the same bytes as before. It does so
-// after the file is listed, after it is read, or after it is committed. The next poll must list the
-// new content from its first byte.
+// TestSameBeginning rewrites a file so that it starts with the same bytes as before. The rewrite
+// happens after the follower reports the file, after the file is read, or after the read is
+// committed. The next poll must report the new content from its first byte.
 func TestSameBeginning(t *testing.T) {
 	header := strings.Repeat("#", 2*fingerprintBytes) + "\n"
 	for _, when := range []string{"found", "read", "taken"} {
@@ -417,7 +417,8 @@ func TestTruncatedBeforeItsCopyIsCompared(t *testing.T) {
 	}
 }
 
-// This test truncates the file after a poll has seen it grow, but before it is listed.
+// This test truncates the file after a poll has seen it grow, but before the poll reports the file
+// to the caller.
 func TestTruncatedBeforeItIsListed(t *testing.T) {
 	l := newLogger(t)
 	l.burst("app.log", 5)
@@ -440,7 +441,7 @@ func TestTruncatedBeforeItIsListed(t *testing.T) {
 	r.exactly(l.must)
 }
 
-// Unconsumed bytes are listed again only when the file changes.
+// Bytes that the caller has not consumed are reported again only when the file changes.
 func TestHalfALineIsListedOnce(t *testing.T) {
 	l := newLogger(t)
 	l.write("app.log", "a line\nhalf")

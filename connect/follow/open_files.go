@@ -5,8 +5,8 @@ import (
 	"os"
 )
 
-// openFiles keeps files open so that they remain readable after a rename or removal. When over its
-// limit, it closes the file that grew least recently.
+// openFiles keeps files open so that they remain readable after a rename or removal. If too many
+// files are open, it closes the file that has gone longest without growing.
 type openFiles struct {
 	limit  int
 	recent list.List // *openFileHandle values, most recently grown first

@@ -48,7 +48,7 @@ type reader struct {
 	got    map[string]int
 	order  []string
 	asleep time.Time // time of the last poll that found changes
-	looks  int       // number of polls since the time stored in asleep
+	looks  int       // number of polls since the time in the field named asleep
 	total  int
 }
 
@@ -143,7 +143,7 @@ func (r *reader) take(x File) error {
 	return in.Close()
 }
 
-// until waits for the ok callback to return true.
+// until waits for the given callback to return true.
 func (r *reader) until(what string, ok func() bool) {
 	r.t.Helper()
 	for end := time.Now().Add(deadline); ; time.Sleep(time.Millisecond) {

@@ -45,8 +45,8 @@ func TestUnread(t *testing.T) {
 	}
 }
 
-// TestRecognize checks that Recognize is certain about files in a renamed directory, is uncertain
-// about files in a copied directory, and rejects files in an unrelated one.
+// TestRecognize checks that Recognize identifies the files of a renamed directory with certainty,
+// reports an uncertain match for a copied directory, and rejects an unrelated directory.
 func TestRecognize(t *testing.T) {
 	dir := t.TempDir()
 	write := func(folder string, texts ...string) {

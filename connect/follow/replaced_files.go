@@ -10,13 +10,14 @@ import (
 )
 
 const (
-	manyOpenFiles = 10_000      // above this many tracked files, fewer leading bytes of each file are cached
-	copyTime      = time.Minute // time allowed for a file that starts like its predecessor to become a full copy
-	copyPause     = 10          // how long such a copy may stall, as a multiple of Quiet
+	manyOpenFiles = 10_000 // if more files than this are tracked, fewer leading bytes of each file are cached
+	// how long to wait for a file that starts like its predecessor to become a complete copy
+	copyTime  = time.Minute
+	copyPause = 10 // how long such a copy may stop growing, as a multiple of Options.Quiet
 )
 
-// openingBytes returns how many leading bytes of each content are cached verbatim. These bytes
-// distinguish a file being rewritten with the same rows from one with different rows.
+// openingBytes returns how many leading bytes of each content are cached verbatim. These bytes show
+// whether a file is being rewritten with the same rows or with different rows.
 func (f *Follower) openingBytes() int64 {
 	if len(f.all) > manyOpenFiles {
 		return 64
@@ -60,10 +61,10 @@ func isBackup(path string) bool {
 	return strings.HasSuffix(path, "~") || ext == ".bak" || ext == ".orig" || ext == ".backup"
 }
 
-// resolvePredecessor reports whether c is a separate content that should be listed. Programs such
-// as rsync and cp rewrite a file with its old rows plus new ones. In that case c is not separate,
-// and its predecessor continues in the new file. Neither content is listed while c could still turn
-// out to be such a copy.
+// resolvePredecessor reports whether c is new content that should be reported to the caller.
+// Programs such as rsync and cp rewrite a file with its old rows plus new ones. In that case, c is
+// not new, and the follower continues reading its predecessor from the new file. Neither content is
+// reported as long as c could still turn out to be such a copy.
 func (f *Follower) resolvePredecessor(c *content) (isSeparate bool) {
 	old := c.predecessor
 	if old == nil {
@@ -112,8 +113,8 @@ func (f *Follower) replaceFile(c *content, p matchedFile) {
 	f.switchToFile(c, p)
 }
 
-// copyOfRemoved returns the content that the rotated file p continues, or nil if there is none.
-// Such a content's own file has been removed, and its rows are a prefix of p.
+// copyOfRemoved returns the content that continues in the rotated file p, or nil if there is none.
+// A content qualifies if its own file has been removed and its rows are a prefix of p.
 func (f *Follower) copyOfRemoved(p matchedFile) *content {
 	if compressionExt(p.path) != "" {
 		return nil
@@ -135,7 +136,8 @@ func (f *Follower) copyOfRemoved(p matchedFile) *content {
 	return nil
 }
 
-// beginsLike reports whether a file, up to the given size, may be a prefix of content c.
+// beginsLike reports whether the start of a file, up to the given size, may be a prefix of content
+// c.
 func (c *content) beginsLike(h *openFileHandle, size int64) bool {
 	head := make([]byte, min(size, c.read, int64(len(c.first))))
 	n, _ := h.f.ReadAt(head, 0)

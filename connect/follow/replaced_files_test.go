@@ -9,7 +9,7 @@ import (
 )
 
 // TestReplacedWithMore checks that overwriting a file with its old rows plus new ones yields only
-// the new rows, however it is copied.
+// the new rows, regardless of how the file is copied.
 func TestReplacedWithMore(t *testing.T) {
 	t.Parallel()
 	ways := map[string]func(l *logger, text string){
@@ -56,8 +56,8 @@ func TestReplacedWithMore(t *testing.T) {
 	}
 }
 
-// TestReplacedAndRotated checks that a copy that replaced a file is found even if it is rotated
-// before the next poll.
+// TestReplacedAndRotated replaces a file with a copy. It checks that the copy is found even if it
+// is rotated before the next poll.
 func TestReplacedAndRotated(t *testing.T) {
 	l := newLogger(t)
 	l.burst("app.log", 3)
@@ -127,8 +127,8 @@ func TestTruncatedWhileBusy(t *testing.T) {
 	r.exactly(l.must)
 }
 
-// TestBeginsLike checks that a file is a potential copy of a content only while their known
-// prefixes match.
+// TestBeginsLike checks that a file is treated as a potential copy of a known content only as long
+// as the leading bytes of both match.
 func TestBeginsLike(t *testing.T) {
 	l := newLogger(t)
 	const old = "first line\nsecond line\n"
@@ -152,8 +152,8 @@ func TestBeginsLike(t *testing.T) {
 	}
 }
 
-// TestCopyOfRemoved checks that a rotated file continues a removed one only if it starts with rows
-// already reported from the removed file.
+// TestCopyOfRemoved checks that a rotated file is treated as the continuation of a removed file
+// only if it starts with rows that were already reported from the removed file.
 func TestCopyOfRemoved(t *testing.T) {
 	l := newLogger(t)
 	l.burst("app.log", 5)

@@ -12,7 +12,7 @@ import (
 type rotationDir struct {
 	mod     int64       // modification time of the directory
 	settled bool        // the modification time is old enough that another change would update it
-	old     map[Key]int // ignored rotated files, with the last scan that saw each
+	old     map[Key]int // rotated files that are ignored, each mapped to the last scan that saw it
 	scan    int
 }
 

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// followByLooks returns a follower of app.log whose quiet period never expires, and a function that
-// polls once and reads everything listed.
+// followByLooks returns a follower of app.log whose quiet period never expires. It also returns a
+// function that polls once and reads all data that the poll reports.
 func (l *logger) followByLooks() (f *Follower, look func() string) {
 	f, err := New(l.path("app.log"), Options{Quiet: time.Hour})
 	l.check(err)

@@ -9,12 +9,13 @@ import (
 	"time"
 )
 
-// missedLooks is the number of consecutive polls that may miss a matching file because it is being
-// renamed. If such a file were dropped from the State, it would be read again.
+// missedLooks is the number of consecutive polls that may miss a matching file while the file is
+// being renamed. The file must stay in the State during that time, or it would be read again.
 const missedLooks = 3
 
 // A State is the serializable position of a follower. It records the bytes that the caller has
-// consumed. Its size is proportional to the number of existing files, not to all files ever seen.
+// consumed. Its size is proportional to the number of files that currently exist, not to the number
+// of files ever seen.
 type State struct {
 	Next  uint64 // last ID assigned
 	Files []Position
@@ -75,7 +76,7 @@ func (f *Follower) State() State {
 }
 
 // Resume returns a follower that continues from the State of an earlier follower with the same
-// pattern. Bytes that were not passed to Read are listed again.
+// pattern. Bytes that the caller had not marked as consumed with Read are reported again.
 func Resume(pattern string, s State, o Options) (*Follower, error) {
 	f, err := New(pattern, o)
 	if err != nil {

@@ -109,7 +109,7 @@ func TestFilesThatAreReadWhole(t *testing.T) {
 	l.write("moved", line())
 	l.rename("moved", "moved.json")
 	r.has(l.must)
-	for range 2 { // keep the same length; first write in place, then rename into place
+	for range 2 { // rewrite with the same length twice: first in place, then by renaming a new file over it
 		l.check(os.WriteFile(l.path("moved.json"), []byte(line()), 0o644))
 		r.has(l.must)
 		l.write("next", line())

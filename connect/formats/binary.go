@@ -24,7 +24,7 @@ func openBinary(
 	}
 	member, inArchive := in.(*archive.Member)
 	if inArchive && member.Notice != "" && k.format != "xlsx" {
-		// The sources for these formats cannot report which member was chosen.
+		// The sources for these formats cannot report which archive member was chosen.
 		return nil, &connect.Error{
 			File: display, Msg: "the archive contains multiple files",
 			Hint: "select the " + k.format + " file with (member = '…')",

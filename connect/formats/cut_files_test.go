@@ -35,7 +35,7 @@ func TestFilesCutAnywhere(t *testing.T) {
 	for _, tt := range []struct {
 		format, text string
 		columns      types.Schema
-		half         int // number of rows that a partial row may produce
+		half         int // number of rows that the reader may return for a partial row
 	}{
 		{"jsonl", strings.Join(objects, "\n") + "\n", schema, 0},
 		{"json", "[" + strings.Join(objects, ",\n") + "]\n", schema, 0},
@@ -49,7 +49,7 @@ func TestFilesCutAnywhere(t *testing.T) {
 				alloc := memory.NewCheckedAllocator(memory.DefaultAllocator)
 				defer alloc.AssertSize(t, 0)
 				o := connect.Options{Columns: tt.columns, OnError: onError}
-				if tt.half == 0 { // fix the columns, so that no others are inferred from the file
+				if tt.half == 0 { // fix the column list, so that no other columns are inferred from the file
 					o = connect.Options{
 						OnError: onError, PlanningNotes: connect.PlanningNotes{KnownColumns: tt.columns},
 					}

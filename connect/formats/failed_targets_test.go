@@ -200,7 +200,7 @@ func smallColumns(t *testing.T) (cols []arrow.Array) {
 	return cols
 }
 
-// TestFailedTargets appends to files from one or several tasks and makes each call to the place
+// TestFailedTargets appends to files from one or several tasks, and makes each call to the storage
 // fail in turn. The error must be returned, and every file must end up committed or aborted.
 func TestFailedTargets(t *testing.T) {
 	cols := smallColumns(t)
@@ -259,8 +259,8 @@ func TestFailedTargets(t *testing.T) {
 	}
 }
 
-// TestFolderWithoutRows checks that the first task always writes a file with the header, which is
-// kept if no other task has rows. Other tasks write a file only if they have rows.
+// TestFolderWithoutRows checks that the first task always writes a file that contains the header.
+// That file is kept if no other task has rows. Other tasks write a file only if they have rows.
 func TestFolderWithoutRows(t *testing.T) {
 	cols := smallColumns(t)
 	defer release(cols)

@@ -27,7 +27,7 @@ type failing struct {
 	conntest.File
 	bytes.Buffer
 	calls, at int
-	lasting   bool // all later calls also fail
+	lasting   bool // if set, all later calls fail too
 }
 
 func (f *failing) call() error {
@@ -51,8 +51,8 @@ func (f *failing) Write(p []byte) (int, error) {
 	return f.Buffer.Write(p)
 }
 
-// linesOf reads the first column of a source. It omits line numbers, which would need more reads
-// than the rows do.
+// linesOf reads the first column of a source. It does not request line numbers, because they would
+// require additional reads.
 func linesOf(ctx context.Context, src connect.Source, alloc memory.Allocator) (lines []string, err error) {
 	splits, err := src.Splits(200_000)
 	if err != nil {
@@ -135,7 +135,7 @@ func TestFailedCalls(t *testing.T) {
 				lines, err := linesOf(t.Context(), src, alloc)
 				return in.calls, lines, errors.Join(err, src.Close())
 			}
-			// a compressed file would have to be reopened to sample all rows
+			// sampling all rows would require reopening a compressed file
 			for _, o.SampleAllRows = range []bool{false, !strings.Contains(format, ".")} {
 				calls, want, err := read(0)
 				if err != nil || len(want) != col.Len() || !strings.HasPrefix(want[1], "1 ") {

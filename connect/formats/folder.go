@@ -10,9 +10,9 @@ import (
 )
 
 // dirWriter writes a directory with one file for each task that has rows. Task 0 always writes a
-// file, but an empty file is kept only if there are no other files. As a result, there is always a
-// file to read, and an empty file, which has no type information, never precedes the others.
-// dirWriter implements connect.JointTarget.
+// file, but if that file is empty, it is kept only when there are no other files. As a result,
+// there is always a file to read. An empty file has no type information, so it must never precede
+// the other files. dirWriter implements connect.JointTarget.
 type dirWriter struct {
 	begin func(task int) (connect.Sink, FolderFile, error)
 
@@ -51,7 +51,7 @@ type dirFile struct {
 	task int
 	sink connect.Sink // nil until the file is opened
 	file FolderFile
-	any  bool // the file has rows
+	any  bool // set if the file has any rows
 }
 
 func (p *dirFile) open() (err error) {

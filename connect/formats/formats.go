@@ -69,7 +69,7 @@ func (k fileKind) canAppend() bool { return k.isText() && k.format != "json" && 
 // isLog reports whether the format is one of the read-only log formats.
 func (k fileKind) isLog() bool { return slices.Contains(logs.Names(), k.format) }
 
-// zipped is the value that denotes the compression of a file inside a zip archive.
+// zipped is the compression value for a file inside a zip archive.
 const zipped = "zip"
 
 // cutCompression splits a compression extension such as .gz off a path or format name.

@@ -16,8 +16,8 @@ type ParallelWritePlace interface {
 	Place
 	// Begin is like Create, but for a file that is written in pieces. It returns the first piece.
 	Begin(path, display string, mode connect.WriteMode) (FirstWrittenPiece, error)
-	// Piece starts an additional piece. Additional pieces follow the first piece in order of their
-	// place argument, which starts at 0.
+	// Piece starts an additional piece. Additional pieces come after the first piece. The argument
+	// named place determines their order and starts at 0.
 	Piece(path, display string, place int64) (write.Piece, error)
 	// FolderFile starts a numbered part file in a directory. The argument named ending is the
 	// file's extension. The mode specifies what happens to the files that are already in the
@@ -40,8 +40,8 @@ type FirstWrittenPiece interface {
 }
 
 // NewJoint creates a target that several tasks write together. The tasks argument lists the tasks
-// that run in this process. The format must already be resolved. The combined output behaves as
-// described for NewSink.
+// that run in this process. The format must already be resolved. The combined output behaves like
+// the output of NewSink.
 func NewJoint(
 	place ParallelWritePlace, path, display string, schema types.Schema, o connect.Options,
 	sharing connect.Sharing, tasks []int,

@@ -36,8 +36,8 @@ func (f streamedFile) Download() (scan.Input, error) {
 	return conntest.File{Data: f.Data}, nil
 }
 
-// TestPackedFiles opens files whose compression is determined by their name or overridden by their
-// contents.
+// TestPackedFiles opens compressed files. The compression is determined by the file name, unless
+// the file's contents indicate otherwise.
 func TestPackedFiles(t *testing.T) {
 	gz, zst := packed(t, compress.Gzip, small), packed(t, compress.Zstd, small)
 	archive := zipOf(t, "t.csv", small)

@@ -29,11 +29,12 @@ type Target interface {
 	// Existing opens the file that append mode will extend. It returns nil if that file is missing
 	// or empty. The caller must close the result.
 	Existing() (scan.Input, error)
-	// RequireEmptyTarget declares that the writer assumes there is no existing data to append to.
-	// This must still be true at Commit. The method must be called before the first Write.
+	// RequireEmptyTarget declares that the writer expects the file to have no existing data. The
+	// file must still be empty when Commit is called. The method must be called before the first
+	// Write.
 	RequireEmptyTarget()
-	// EndLine declares that the file being appended to is text, so that a missing final newline is
-	// added first. It must be called before the first Write.
+	// EndLine declares that the file being appended to is text. If the file lacks a final newline,
+	// one is added before the new data. EndLine must be called before the first Write.
 	EndLine() error
 }
 
@@ -41,7 +42,7 @@ type Target interface {
 type Local struct {
 	Transaction *local.Transaction // the query's transaction; if nil, each file is committed separately
 	Snapshot    *local.Snapshot    // open files that are read as a consistent set; may be nil
-	New         bool               // the commit fails if the file already exists
+	New         bool               // if set, the commit fails if the file already exists
 }
 
 // Open implements Place.

@@ -78,8 +78,8 @@ func CheckSink(display string, schema types.Schema, o connect.Options) error {
 	return connect.WithFile(err, display)
 }
 
-// CheckWritableName returns an error if the file's format can be written in general, but not to a
-// file with this path's extension.
+// CheckWritableName returns an error if a format supports writing in general, but cannot be written
+// to a file with the extension of the given path.
 func CheckWritableName(path string) error {
 	if strings.HasSuffix(strings.ToLower(connect.FileName(path)), ".xlsm") {
 		return &connect.Error{File: path, Msg: "cannot write a workbook with macros", Hint: "use the extension .xlsx"}
@@ -112,7 +112,8 @@ func (k fileKind) checkMode(o connect.Options) error {
 	return nil
 }
 
-// CanWrite reports whether one of the formats that Names lists supports writing.
+// CanWrite reports whether the given format supports writing. The format is one of those that Names
+// returns.
 func CanWrite(format string) bool {
 	rest, compression := cutCompression(format)
 	return fileKind{rest, compression}.checkWritable() == nil

@@ -139,8 +139,8 @@ func TestShownNames(t *testing.T) {
 	}
 }
 
-// TestDetectByContent checks the format that is guessed from the first lines of unnamed files, and
-// whether the guess is certain.
+// TestDetectByContent checks the format that is guessed from the first lines of files that have no
+// name, and whether the guess is certain.
 func TestDetectByContent(t *testing.T) {
 	for head, want := range map[string]struct {
 		format  string

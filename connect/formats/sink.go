@@ -92,8 +92,8 @@ func (lineEnder) Header(dst []byte) []byte { return append(dst, '\n') }
 
 // needsHeader reports whether the new rows are the first in the file, and therefore need a header.
 // When appending, it checks that the header of the new rows matches the existing one. The result
-// named cut is true if a compressed file lacks a final newline. For uncompressed files, the target
-// adds the newline itself.
+// named cut is true if the existing file is compressed and lacks a final newline. For uncompressed
+// files, the target adds the newline itself.
 func needsHeader(out Target, enc write.Encoder, k fileKind, display string) (fresh, cut bool, err error) {
 	old, err := out.Existing()
 	if old == nil || err != nil {

@@ -11,10 +11,10 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// WholeRowsEnd determines how far a growing file can be read. It returns the end of the last
-// complete row that starts at or after the given offset, or the given offset itself if there is no
-// such row yet. The next slice starts at the returned offset. The options must come from
-// ResolveOptions.
+// WholeRowsEnd determines how far a growing file can be read. It considers the complete rows that
+// start at or after the given offset, and returns the end of the last one. If there is no such row
+// yet, it returns the given offset. The next slice starts at the returned offset. The options must
+// come from ResolveOptions.
 //
 // A slice is at most maxBytes long, unless a single row is longer. If maxBytes is 0, there is no
 // limit. Once a file has stopped growing, its last slice may end without a newline.
@@ -98,8 +98,8 @@ func (k fileKind) wholeEnd(
 // endings.
 const lineEndProbeBytes = 4 << 10
 
-// maxHeadBytes is the size of the largest CSV file whose quotes are scanned to find its last
-// complete row. In a larger file, the sampled rows do not reach the end.
+// maxHeadBytes is the size limit up to which a CSV file is scanned for quotes in order to find its
+// last complete row. In a larger file, the sampled rows do not reach the end.
 const maxHeadBytes = 16 << 20
 
 // LeavesRest reports whether the reader of a file omits an incomplete final row, as described for

@@ -193,8 +193,8 @@ func (h *half) Rest(off int64) {
 }
 
 // read reads a slice with several readers, which may share split counts as if they were in separate
-// processes. If the rest argument is not nil, the last row may be incomplete, and *rest is set to
-// the offset of that row.
+// processes. If the argument named rest is not nil, the last row may be incomplete, and *rest is
+// set to the offset of that row.
 func (k fileKind) read(r *rand.Rand, text string, from, to int64, rest *int64) (rows [][]string, err error) {
 	in := slice{File: conntest.File{Data: []byte(text[:to])}, from: from}
 	if r.IntN(2) == 0 {
@@ -289,7 +289,7 @@ func rowsOf(src connect.Source, s connect.Split, how connect.Scan, lines bool) (
 type lossyCounts struct {
 	mu      sync.Mutex
 	tallies map[int]connect.SplitCounts
-	forget  int // lose the counts of splits whose index is a multiple of this; 0 loses none
+	forget  int // drop the counts of splits whose index is a multiple of this value; 0 drops none
 }
 
 func (c *lossyCounts) Counted(int) bool { return false }
@@ -319,7 +319,7 @@ func (c *lossyCounts) Before(_ context.Context, split int) (sum connect.SplitCou
 }
 
 // TestSlices divides small files into slices in every possible way. Each slice must contain the
-// rows that start in it, and WholeRowsEnd must find its end for every prefix of the file.
+// rows that start in it, and WholeRowsEnd must find the slice's end for every prefix of the file.
 func TestSlices(t *testing.T) {
 	for _, k := range kinds() {
 		t.Run(k.name, func(t *testing.T) {

@@ -19,9 +19,9 @@ func DetectBinary(head []byte) string {
 	return ""
 }
 
-// DetectByContent guesses the format of unnamed text from its first lines. It returns jsonl, json,
-// csv or, by default, text. The result named certain is false if another line could change the
-// guess, for example after a line that may be a CSV header.
+// DetectByContent guesses the format of text that has no file name, based on its first lines. It
+// returns "jsonl", "json" or "csv", or "text" if none of those applies. The result named certain is
+// false if another line could change the guess, for example after a line that may be a CSV header.
 func DetectByContent(head []byte) (format string, certain bool) {
 	head = bytes.TrimLeft(head, " \t\r\n")
 	if bytes.HasPrefix(head, []byte("{")) {

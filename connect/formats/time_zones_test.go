@@ -12,7 +12,7 @@ import (
 )
 
 // TestTimeZones checks that a timestamp without an offset is interpreted in the session's time
-// zone, unless it is read as DATETIME, which has no zone.
+// zone, unless it is read as the DATETIME type, which has no time zone.
 func TestTimeZones(t *testing.T) {
 	for _, c := range []struct{ typ, value, utc, berlin string }{
 		{"", "2026-07-01 10:00:00", "2026-07-01T10:00:00Z", "2026-07-01T08:00:00Z"},

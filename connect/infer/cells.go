@@ -14,8 +14,8 @@ type cellKinds uint8
 const (
 	numberCell    cellKinds = 1 << iota
 	fractionCell            // a number cell that is not an integer
-	wholeTextCell           // text such as 12, which a FLOAT column would print as 12.0
-	exactTextCell           // text such as 1.10 or 3E5, which no other type would preserve
+	wholeTextCell           // a text cell such as 12, which a FLOAT column would print as 12.0
+	exactTextCell           // a text cell such as 1.10 or 3E5, which only STRING would preserve
 )
 
 // AddNumberCell records a spreadsheet cell that is stored as a number. A period in such a cell is
@@ -64,8 +64,8 @@ func (g *ColumnGuess) keepsText() bool {
 		g.typed == wholeTextCell && g.seen&^isInt == isFloat
 }
 
-// storedTextAdvice returns a suggested cast for a column that is STRING only because keepsText is
-// true. It returns nil for any other column.
+// storedTextAdvice returns a suggested cast if the column is STRING only in order to preserve its
+// text cells (see keepsText). It returns nil for any other column.
 func (g *ColumnGuess) storedTextAdvice() *ParsingAdvice {
 	untyped := *g
 	untyped.typed = 0

@@ -47,7 +47,8 @@ func UsableNames(header []string) []string {
 		taken[n] = true
 	}
 	given := make(map[string]bool, len(out))
-	suffixes := map[string]int{} // the last suffix tried for each base name, which keeps this loop linear
+	// remembers the last suffix tried for each base name, so that the loop takes linear time
+	suffixes := map[string]int{}
 	for i, original := range header {
 		stem := original
 		if stem == "" {

@@ -255,7 +255,7 @@ func monthNamed(names, word string) bool {
 	return slices.Contains(strings.Fields(names), monthPrefix(names, strings.ToLower(word)))
 }
 
-// monthPrefix truncates a word to the length of the month prefixes in the names argument.
+// monthPrefix truncates a word to the length of the month name prefixes in the given list.
 func monthPrefix(names, word string) string {
 	long := len([]rune(strings.Fields(names)[0]))
 	r := []rune(word)

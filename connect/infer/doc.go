@@ -12,5 +12,6 @@
 // engine buffers the first rows of the result (engine/statement_result.go).
 //
 // On a cluster, the guesses are sent with the stage graph in a connect.Reading, and the reader
-// returns dag.ErrChanged instead. If no file has changed, that error is treated as a wrong guess.
+// returns dag.ErrChanged instead of connect.ErrGuess. If no file has changed, that error is treated
+// as a wrong guess.
 package infer

@@ -28,7 +28,7 @@ type ColumnGuess struct {
 	// suggest how to parse them.
 	notation numberNotation
 	forms    []string // strptime formats of the dates
-	unit     string   // unit shared by all numbers that have one
+	unit     string   // the unit, such as kg, that all numbers with a unit have in common
 	marks    string   // other characters that appear in the numbers
 	months   uint8    // languages ruled out by at least one month name
 	example  string   // the first formatted number or date seen
@@ -141,8 +141,8 @@ func (g *ColumnGuess) AddString() { g.seen, g.plainText = g.seen|isString, true 
 // IsText reports whether the column is a STRING regardless of any further values.
 func (g *ColumnGuess) IsText() bool { return g.plainText && g.seen&isString != 0 }
 
-// AddTemporal records a quoted value from a format that does not quote numbers or booleans. The
-// value is a DATE or TIMESTAMP if it looks like one, and otherwise a STRING.
+// AddTemporal records a quoted value from a format in which numbers and booleans are never quoted.
+// The value counts as a DATE or TIMESTAMP if it looks like one, and as a STRING otherwise.
 func (g *ColumnGuess) AddTemporal(b []byte) {
 	if g.seen&isString != 0 {
 		return
@@ -262,8 +262,8 @@ func (g *ColumnGuess) Type() types.Type {
 	return types.STRING
 }
 
-// TypeWithValue is given a value v that is not valid for type t, and returns a wider type that can
-// also represent v. It returns STRING if no other type can.
+// TypeWithValue takes a type t and a value v that is not valid for t. It returns a wider type that
+// can also represent v, or STRING if no other type can.
 func TypeWithValue(t types.Type, v []byte) types.Type {
 	seen := map[types.Kind]valueForms{
 		types.Bool: isBool, types.Int64: isInt, types.Decimal: isBig, types.Float64: isFloat, types.Date: isDate,
@@ -302,8 +302,8 @@ func CommonType(a, b types.Type) types.Type {
 	return g.Type()
 }
 
-// CommonJSON is like CommonType, but returns JSON where the two types hold different kinds of JSON
-// value.
+// CommonJSON is like CommonType, but returns the JSON type wherever the two types hold different
+// kinds of JSON values.
 func CommonJSON(a, b types.Type) types.Type {
 	switch {
 	case a.Equal(b):
@@ -344,7 +344,7 @@ func (g *ColumnGuess) Spelling() text.DateSpelling {
 	return g.possibleSpellings()
 }
 
-// FitsValue reports whether HasType would be true after adding value b.
+// FitsValue reports whether HasType would return true if the value b were added.
 func (g *ColumnGuess) FitsValue(b []byte) bool {
 	if g.seen&isString != 0 {
 		return false
@@ -360,8 +360,8 @@ func (g *ColumnGuess) HasType() bool {
 	return g.Type().Kind != types.String || g.Spelling() != 0 || g.seen&isString == 0 && comma
 }
 
-// Resembles reports whether value b and the values seen so far are either all formatted numbers or
-// all formatted dates.
+// Resembles reports whether the value b resembles the values seen so far. That is the case if all
+// of them are formatted numbers, or all of them are formatted dates.
 func (g *ColumnGuess) Resembles(b []byte) bool {
 	with := *g
 	with.Add(b)

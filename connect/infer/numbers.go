@@ -189,7 +189,7 @@ func (g *ColumnGuess) isPartlyNumeric() bool {
 }
 
 // decimalSigns reports whether the columns of a file use a decimal comma, and whether they use a
-// decimal point. If they use both, both results are false.
+// decimal point. If the file uses both separators, both results are false.
 func decimalSigns(columns []ColumnGuess) (comma, point bool) {
 	var all numberNotation
 	for _, g := range columns {
@@ -209,7 +209,7 @@ func (g *ColumnGuess) Grouped() bool {
 }
 
 // readNumber returns an expression that parses the column's numbers as FLOAT. The comma argument
-// indicates that they use a decimal comma.
+// indicates that the numbers use a decimal comma.
 func (g *ColumnGuess) readNumber(comma bool) string {
 	x := columnPlaceholder
 	if g.notation&wideDigits != 0 {

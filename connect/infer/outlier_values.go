@@ -14,7 +14,7 @@ type exceptions struct {
 	first string
 	other int  // number of exceptions that differ from the first one
 	code  bool // some exceptions may be alphanumeric codes, which are real data
-	dirty bool // some exceptions contain numbers that would be lost if converted to NULL
+	dirty bool // some exceptions contain numbers, which would be lost if the exceptions were read as NULL
 }
 
 func (e *exceptions) merge(o exceptions) {
@@ -56,8 +56,8 @@ func (g *ColumnGuess) addException(b []byte) {
 	g.plainText = g.words.other > 2+g.n/16
 }
 
-// withoutExceptions returns the guess for the column without its exceptions. The ok result is false
-// if the exceptions are numerous or could be real data.
+// withoutExceptions returns the guess that the column would have if its exceptional values were
+// removed. The ok result is false if there are many such values or if they could be real data.
 func (g *ColumnGuess) withoutExceptions() (rest ColumnGuess, ok bool) {
 	e := g.words
 	// whitespace-only values are not reported
@@ -71,7 +71,7 @@ func (g *ColumnGuess) withoutExceptions() (rest ColumnGuess, ok bool) {
 }
 
 // Exception returns one of the few values that force the column to STRING, along with the type of
-// the other values. The result named alone is true if all the exceptions are equal.
+// the other values. The result named alone is true if all of those exceptional values are equal.
 func (g *ColumnGuess) Exception() (value string, t types.Type, alone, ok bool) {
 	rest, ok := g.withoutExceptions()
 	if t = rest.Type(); !ok || t.Kind == types.String || g.isPartlyNumbers(t) {

@@ -37,7 +37,8 @@ func TestException(t *testing.T) {
 	}
 }
 
-// TestNamedMonths checks that a month name makes a date unambiguous for any day.
+// TestNamedMonths checks that a date with a month name is unambiguous, regardless of the day of the
+// month.
 func TestNamedMonths(t *testing.T) {
 	for values, want := range map[string]string{
 		"31 Jan 2025,1 february 2025": "DATE",
@@ -59,8 +60,8 @@ func TestNamedMonths(t *testing.T) {
 	}
 }
 
-// TestDateForms checks the advice for dates that CAST cannot parse, which must include their
-// format. Values that are not dates must get no advice.
+// TestDateForms checks the advice for dates that CAST cannot parse. The advice must include the
+// date format. Values that are not dates must get no advice.
 func TestDateForms(t *testing.T) {
 	for value, want := range map[string]string{
 		"Wed, 1 Jan 2025":          "strptime(x, '%a, %d %b %Y')",
@@ -110,8 +111,9 @@ func TestMerge(t *testing.T) {
 	}
 }
 
-// TestMergeAnything checks that merged guesses match a single pass for random columns with a few
-// kinds of values, wherever the splits fall.
+// TestMergeAnything generates random columns with a few kinds of values. It checks that merging the
+// guesses of the splits gives the same result as a single pass, regardless of where the splits
+// begin.
 func TestMergeAnything(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	pool := []string{
@@ -120,7 +122,7 @@ func TestMergeAnything(t *testing.T) {
 		"31.12.2025", "01.02.2025", "12/31/2025", "1/2/2025 9:05", "31.12.25", "3 Jan 2025", "3. März 2025",
 		"3 mars 2025", "10:05 PM", "1,5", "1.234,5", "1,234.5", "5 kg", "7 kg", "8 m", "€9", "12%", "(5)", "7-",
 	}
-	// The described helper formats all the results of a guess.
+	// This helper formats all the results of a guess.
 	described := func(g *ColumnGuess) string {
 		value, typ, alone, ok := g.Exception()
 		advice := ""

@@ -15,7 +15,7 @@ type ParsingAdvice struct {
 	Type    types.Type // result type of the expression
 	If      string     // assumption that the expression makes, if any
 	Plain   bool       // a plain CAST is enough
-	Null    string     // example of an unparsable value that becomes NULL, if any
+	Null    string     // an example of a value that cannot be parsed and becomes NULL, if there is one
 }
 
 // isPartlyDates reports whether the column contains dates or times, some of which are not ISO 8601.

@@ -5,12 +5,12 @@ import (
 	"unicode/utf8"
 )
 
-// tokenEnds maps the start offset of each key and value in a row to its end offset. It lets a
-// validated row be traversed level by level without rescanning nested text.
+// tokenEnds maps the start offset of each key and value in a row to its end offset. With this map,
+// a validated row can be traversed level by level without rescanning nested text.
 type tokenEnds struct{ at []uint32 }
 
-// maxNotedEnds is the length of the longest row for which token ends are recorded. They take four
-// bytes per input byte.
+// maxNotedEnds is the maximum length of a row for which token ends are recorded. Recording them
+// takes four bytes per input byte.
 const maxNotedEnds = 1 << 20
 
 func (e *tokenEnds) record(p, end int) {

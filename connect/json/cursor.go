@@ -8,7 +8,7 @@ import (
 )
 
 // cursor finds the ends of JSON values. Its text must start outside a string, and the bit masks in
-// marks must cover the text.
+// its marks field must cover the text.
 type cursor struct {
 	marks  marks
 	padded []byte     // the text, followed by at least blockBytes of padding
@@ -58,7 +58,8 @@ func (c *cursor) checkValue(p, depth int) (end int) {
 }
 
 func (c *cursor) checkNested(p, depth int) int {
-	object, close := c.padded[p] == '{', c.padded[p]+2 // each closing bracket is its opening bracket plus 2 in ASCII
+	// in ASCII, the code of each closing bracket is that of its opening bracket plus 2
+	object, close := c.padded[p] == '{', c.padded[p]+2
 	if depth == maxDepth {
 		return -1
 	}
@@ -140,8 +141,8 @@ func (c *cursor) scalarEnd(p int) int {
 	return -1
 }
 
-// textValue returns the value at p as a string span, along with its end. A string loses its quotes,
-// and any other value is returned verbatim.
+// textValue returns the value at p as a string span, along with its end. For a JSON string, the
+// span excludes the quotes. Any other value is returned verbatim.
 func (c *cursor) textValue(p int) (s column.Span, end int) {
 	if c.padded[p] == '"' {
 		end, escaped := c.stringEnd(p)

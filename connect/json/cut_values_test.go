@@ -27,8 +27,8 @@ func TestCutRows(t *testing.T) {
 	}
 }
 
-// TestLastWholeValueEnd checks that an incomplete value is left for a later read. Text that can
-// never become valid JSON must be included instead, so that its error is reported.
+// TestLastWholeValueEnd checks that an incomplete value is left for a later read. However, text
+// that can never become valid JSON must be passed to the reader, so that the error is reported.
 func TestLastWholeValueEnd(t *testing.T) {
 	for data, want := range map[string]string{
 		`[{"a":1},{"a":`:    `[{"a":1}`,

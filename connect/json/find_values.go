@@ -71,8 +71,8 @@ func (s *lineFilter) next(data []byte, pos, limit int, last bool) (valueRange, *
 			return s.lineFinder.next(data, at, limit, last)
 		}
 	}
-	// Resume at the first line that starts at or after the limit offset, or else at the incomplete
-	// last line of the chunk.
+	// Resume at the first line that starts at or after the limit offset. If there is none, resume
+	// at the incomplete last line of the chunk.
 	if limit <= len(data) {
 		if n := bytes.IndexByte(data[limit-1:], '\n'); n >= 0 {
 			return valueRange{next: limit + n}, nil
@@ -89,7 +89,7 @@ func (s *lineFilter) next(data []byte, pos, limit int, last bool) (valueRange, *
 // value depends on everything before it.
 type documentFinder struct {
 	state documentState
-	lists bool // an array of scalars is a single value, as in JSONL
+	lists bool // if set, an array of scalars counts as a single value, as in JSONL
 	slice bool // the input is a slice of the file, so an array may be left open
 }
 
@@ -100,7 +100,7 @@ const (
 	beforeFirst                      // after the [ of an array
 	beforeValue                      // after a comma
 	afterValue                       // after an array element; expecting a comma or ]
-	resumed                          // after a value from an earlier slice, in an array or at the top level
+	resumed                          // after a value that an earlier slice read, either in an array or at the top level
 )
 
 func (f *documentFinder) next(data []byte, pos, _ int, last bool) (valueRange, *syntaxError) {
@@ -144,8 +144,8 @@ func (f *documentFinder) next(data []byte, pos, _ int, last bool) (valueRange, *
 	}
 }
 
-// opens reports whether the elements of the array at pos count as separate values. The ok result is
-// false if more data is needed to decide.
+// opens reports whether the array at pos is to be expanded, so that its elements count as separate
+// values. The ok result is false if more data is needed to decide.
 func (f *documentFinder) opens(data []byte, pos int, last bool) (opens, ok bool) {
 	if !f.lists {
 		return true, true

@@ -13,7 +13,7 @@ const maxTypeDepth = 64
 
 // Objects are inferred as JSON rather than STRUCT if their keys appear to be data, such as IDs.
 // This is the case if they have more than maxFields distinct keys in total, and the average object
-// uses less than 1/rareFields of those keys.
+// uses less than a fraction 1/rareFields of those keys.
 const maxFields, rareFields = 100, 10
 
 // valueShape accumulates information about the sampled values of one key.
@@ -42,8 +42,8 @@ type keyShapes struct {
 
 // maxNestedKeys limits the number of nested keys in a sample. The limit bounds memory use, because
 // a key takes a few bytes in the file but hundreds in memory. A key counts once for each level of
-// nesting, because every enclosing type repeats it. Objects with keys beyond the limit have type
-// JSON.
+// nesting, because every enclosing type repeats it. An object whose keys exceed the limit gets the
+// type JSON.
 const maxNestedKeys = 200_000
 
 // keyBudget limits the number of keys that a sample records.
@@ -199,7 +199,7 @@ func isNotFinite(v []byte) bool {
 }
 
 // typ returns the narrowest type for all values seen. It returns JSON for values of mixed kinds,
-// objects without keys, and objects whose keys are data.
+// objects without keys, and objects whose keys look like data rather than field names.
 func (s *valueShape) typ() types.Type {
 	scalars := s.scalar.Seen()
 	switch {

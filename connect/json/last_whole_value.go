@@ -33,8 +33,8 @@ func LastWholeValueEnd(ctx context.Context, in scan.Input, from, maxBytes int64,
 }
 
 // documentFinderAt returns a finder for the values that start at or after the given offset, and the
-// position at which to start. That position is either just after the byte order mark or the given
-// offset itself, which must then be the end of a value.
+// position at which to start. That position is either just after the byte order mark or at the
+// given offset. In the second case, the offset must be the end of a value.
 func documentFinderAt(in scan.Input, from int64, display string) (f *documentFinder, begin int64, err error) {
 	start, err := scan.TextStart(in, display)
 	if err != nil || from <= start {

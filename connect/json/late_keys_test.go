@@ -14,8 +14,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestKeysBehindSample reads a file whose columns are already known. An additional key is a wrong
-// guess only if the query reads all columns.
+// TestKeysBehindSample reads a file whose columns are already known. An additional key must count
+// as a wrong guess only if the query reads all columns.
 func TestKeysBehindSample(t *testing.T) {
 	for _, c := range []struct {
 		known, data string

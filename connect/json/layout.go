@@ -42,8 +42,8 @@ func (l layout) framer(format string, slice bool) valueFinder {
 	return f
 }
 
-// findLayout detects the layout from the first values of a file. The argument named spread
-// indicates that later values are already known not to be one per line.
+// findLayout detects the layout from the first values of a file. The argument named spread is true
+// if it is already known that the file does not have one value per line further on.
 func findLayout(in scan.Input, start int64, format string, spread bool) (layout, error) {
 	head, eof, err := scan.ReadHead(in, start, maxLayoutBytes)
 	if err == nil && !eof && bytes.IndexByte(head[skipSpace(head, 0):], '\n') < 0 {
@@ -60,8 +60,9 @@ func findLayout(in scan.Input, start int64, format string, spread bool) (layout,
 	return l, nil
 }
 
-// hasLines reports whether a JSONL file should be read line by line. This is true if its first
-// value is alone on its line, or is invalid even when read across lines.
+// hasLines reports whether a JSONL file should be read line by line. This is the case if the file's
+// first value is alone on its line, or if that value is invalid even when it is allowed to span
+// lines.
 func hasLines(head []byte, eof bool) bool {
 	head = head[skipSpace(head, 0):]
 	if len(head) == 0 {
@@ -118,8 +119,8 @@ func rowKindOfCutRow(first byte) rowKind {
 	return objects
 }
 
-// layoutForFollowing returns the function for scan.Format.Written. A file can be streamed only if
-// its rows are objects and, for JSONL, each is on its own line.
+// layoutForFollowing returns the function to use as scan.Format.Written. A file can be streamed
+// only if its rows are objects. In JSONL, each object must also be on its own line.
 func (l layout) layoutForFollowing(format string) func() (*connect.TextLayout, error) {
 	switch {
 	case l.kind != objects:
@@ -155,7 +156,7 @@ func (s *sampler) keys(ctx context.Context, format string) (*keyShapes, error) {
 	case isReadFailure(fault):
 		return nil, fault
 	case fault == nil && (!s.faults || l.lines):
-		// If both layouts have errors, prefer reading by line, which loses fewer rows.
+		// If both layouts cause errors, prefer reading line by line, which loses fewer rows.
 		return other, nil
 	case fault != nil && l.lines: // reading by line produces the better error message
 		return nil, fault

@@ -86,8 +86,8 @@ func TestLayouts(t *testing.T) {
 	}
 }
 
-// TestLateLayout checks that a multi-line value after the sample triggers replanning, in whichever
-// split it appears, and that the file can then be read.
+// TestLateLayout checks that a multi-line value after the sample triggers replanning, regardless of
+// which split contains it, and that the file can be read after replanning.
 func TestLateLayout(t *testing.T) {
 	var b strings.Builder
 	for i := range 30_000 {

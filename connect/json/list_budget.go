@@ -4,7 +4,7 @@ import "github.com/rainsql/rainsql/expr/vec"
 
 const (
 	bytesPerValue = 32       // memory per element: a span and a converted value, in buffers that grow by doubling
-	freeListBytes = 16 << 20 // not charged to the budget; more than the lists in a typical chunk need
+	freeListBytes = 16 << 20 // bytes that are not charged to the budget; enough for the lists in a typical chunk
 	listBytesStep = 1 << 20  // bytes requested at a time
 )
 
@@ -12,7 +12,7 @@ const (
 // {} takes three bytes in the file, but in memory it needs a value for each field of its type.
 type listBudget struct {
 	mem     *vec.MeteredAllocator // nil if there is no budget
-	pending int64                 // bytes not yet requested; starts at -freeListBytes
+	pending int64                 // bytes not yet requested from the budget; starts at -freeListBytes
 	err     error
 }
 

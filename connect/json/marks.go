@@ -24,8 +24,8 @@ type blockState struct {
 	escapes uint64 // 1 if the previous block ended with an unescaped backslash
 }
 
-// marks holds the bit masks for part of a chunk. They are computed slightly ahead of the walker,
-// while the bytes are in the CPU cache.
+// marks holds the bit masks for part of a chunk. The masks are computed slightly ahead of the
+// walker, while the bytes are in the CPU cache.
 type marks struct {
 	data   []byte // the chunk, with at least blockBytes of spare capacity
 	from   int    // offset of the first marked byte
@@ -117,9 +117,10 @@ func (m *marks) closingBracket(i int) int {
 	return len(m.data)
 }
 
-// findClosingBracket returns the offset, within the given blocks, of the bracket that brings the
-// nesting depth to zero, starting from the given depth. If there is none, it returns -1 and the
-// depth at the end of the blocks. The among argument selects the bits to use in the first block.
+// findClosingBracket scans the given blocks, starting at the given nesting depth, for the bracket
+// that brings the depth to zero. It returns the bracket's offset within the blocks. If there is no
+// such bracket, it returns -1 and the depth at the end of the blocks. The mask named among selects
+// the bits to use in the first block.
 func findClosingBracket(blocks []blockMarks, among uint64, depth int) (at, left int) {
 	for b := range blocks {
 		open, closed := blocks[b].open&among, blocks[b].close&among
@@ -173,7 +174,7 @@ func markWords(data []byte, first uint64, out []blockMarks, before *blockState) 
 
 // escapedBytes returns the mask of the bytes that are escaped by the backslashes in a block. Its
 // second result is 1 if the block ends with an unescaped backslash. The argument named before is
-// the corresponding result for the previous block.
+// that second result for the previous block.
 func escapedBytes(slash, before uint64) (escaped, after uint64) {
 	const odd = 0xaaaaaaaaaaaaaaaa
 	// The subtraction propagates a borrow along each run of backslashes, so that every second
@@ -190,8 +191,9 @@ func zeroBytes(w uint64) uint64 {
 	return (t >> 7) * 0x0102040810204080 >> 56
 }
 
-// prefixXor returns a mask whose bit i is the parity of bits 0 through i of m. For a quote mask,
-// the result covers each opening quote and everything up to, but not including, its closing quote.
+// prefixXor returns a mask whose bit i is the parity of bits 0 through i of m. If m is a mask of
+// quotes, the result has bits set from each opening quote up to, but not including, the closing
+// quote.
 func prefixXor(m uint64) uint64 {
 	m ^= m << 1
 	m ^= m << 2

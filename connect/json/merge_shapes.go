@@ -1,6 +1,7 @@
 package json
 
-// merge adds the shapes of later rows. It copies them so that they are charged to f.budget.
+// merge adds the shapes that were found in later rows. It copies the shapes, so that they are
+// charged to f.budget.
 func (f *keyShapes) merge(later *keyShapes) {
 	for i, name := range later.names {
 		if s := f.shapeOf([]byte(name)); s != nil {

@@ -65,8 +65,8 @@ func TestMerge(t *testing.T) {
 	}
 }
 
-// TestMergeWideObjects checks that an object with many keys that appear in every row remains a
-// STRUCT, even if each merged part saw only a few rows.
+// TestMergeWideObjects checks that an object remains a STRUCT if it has many keys but they all
+// appear in every row. This must hold even if each of the merged parts saw only a few rows.
 func TestMergeWideObjects(t *testing.T) {
 	var members []string
 	for i := range maxFields + 1 {

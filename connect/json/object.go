@@ -12,12 +12,13 @@ import (
 type wantedObject struct {
 	keys   map[string]*wantedKey
 	first  wantedKey // sentinel that precedes the first key
-	closed bool      // an unknown key is an error unless its value is null
+	closed bool      // if set, an unknown key is an error unless its value is null
 	path   string
 }
 
 // wantedKey is a key of an object. Objects tend to have the same keys in the same order, so each
-// key records the keys that recently followed it. Those are tried before the map lookup.
+// key records the keys that recently followed it. The reader tries those keys before it falls back
+// to a map lookup.
 type wantedKey struct {
 	name        string
 	wanted      *valueNode // nil if the value is skipped
@@ -26,7 +27,7 @@ type wantedKey struct {
 
 	text  string    // the key's raw text, including quotes and colon; empty if the key is not predicted
 	words [2]uint64 // the first bytes of the text field
-	masks [2]uint64 // the valid bits of the words field
+	masks [2]uint64 // masks that select the valid bits of the words field
 }
 
 // maxCachedKeys limits the number of keys that are cached for one object position.

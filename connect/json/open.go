@@ -18,8 +18,8 @@ import (
 // one value per line, it is read as "json".
 //
 // The columns are the keys of the sampled rows, in order of first appearance. If a query reads all
-// columns, any other key causes an error that matches connect.ErrGuess; otherwise the key is
-// ignored. Naming a key in the columns option adds it as a column.
+// columns, a key that is not in the sample causes an error that matches connect.ErrGuess.
+// Otherwise, such a key is ignored. Naming a key in the columns option adds it as a column.
 func Open(ctx context.Context, in scan.Input, display, format string, o connect.Options) (*scan.Source, error) {
 	start, err := scan.TextStart(in, display)
 	if err != nil {
@@ -87,8 +87,8 @@ func openAt(
 		rowless = !s.found
 		notices = append(notices, keys.notices(o.Columns)...)
 	}
-	// A key may be absent from the sample, so the columns option can add new columns here, which it
-	// cannot do for CSV.
+	// A key may be absent from the sample, so the columns option can add new columns. For CSV, the
+	// option cannot do that.
 	for _, c := range o.Columns {
 		if _, ok, _ := schema.Index(c.Name); !ok {
 			schema = append(schema, c)
@@ -154,7 +154,7 @@ type sampler struct {
 
 	found  bool // at least one row was found
 	faults bool // some rows were not valid JSON
-	parts  bool // some invalid rows look like partial or multiple values
+	parts  bool // set if some invalid rows look like part of a value or like several values
 }
 
 // sampledRows is the cached result of a sample.

@@ -9,7 +9,8 @@ import (
 )
 
 // OpenLines is like Open, but for text in memory that has one object on each line. It detects
-// neither the layout nor the encoding, so an invalid first line is an invalid row like any other.
+// neither the layout nor the encoding, so an invalid first line is treated like any other invalid
+// row.
 func OpenLines(ctx context.Context, lines []byte, display string, o connect.Options) (*scan.Source, error) {
 	o.UsualLayout = true
 	return openAt(ctx, memoryInput{bytes.NewReader(lines)}, 0, display, "jsonl", o)

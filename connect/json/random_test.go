@@ -282,7 +282,7 @@ func find(c connect.Column, schema types.Schema, row map[string]any) (v any, fit
 	return expected(typ, v), true
 }
 
-// isOut reports whether any value that the scan reads from the row does not match its column's
+// isOut reports whether the scan reads any value from the row that does not match its column's
 // type.
 func isOut(scan connect.Scan, schema types.Schema, row map[string]any) bool {
 	return slices.ContainsFunc(scan.Columns, func(c connect.Column) bool {

@@ -18,7 +18,7 @@ type valueNode struct {
 	fields  []*valueNode // columns nested in this object; nil if the node is itself a column
 	field   types.Field
 	details column.ColumnDetails
-	stored  types.Type // the type in the file, of which the type that is read may be a subset
+	stored  types.Type // the type in the file; the type that is read may be a subset of it
 	written bool       // keep JSON null as a value
 	nested  *column.Nested
 	row     int // last row that had a value for this node

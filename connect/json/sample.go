@@ -16,7 +16,8 @@ import (
 // order.
 func (s *sampler) readKeys(r connect.Reader) (*keyShapes, error) {
 	keys := newFields()
-	// rows counts the valid rows; the coming variable counts the rows in pending batches.
+	// The variable named rows counts the valid rows, and the one named coming counts the rows in
+	// pending batches.
 	rows, coming, ended := 0, 0, false
 	var pending []*sampledKeys
 	for {
@@ -73,10 +74,10 @@ type sampledKeys struct {
 	err  error
 	done chan struct{} // nil if there is no goroutine to wait for
 
-	panicked any // recovered panic, which the wait method raises again
+	panicked any // a recovered panic, which the wait method rethrows
 
 	faults bool // some rows were not valid JSON
-	parts  bool // some invalid rows look like partial or multiple values
+	parts  bool // set if some invalid rows look like part of a value or like several values
 }
 
 // add records the keys and values of the rows in batch b.

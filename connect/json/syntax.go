@@ -22,7 +22,7 @@ type syntaxError struct {
 const unclosedString = "unterminated string"
 
 // IsSyntaxError reports whether error e is about a row that is not valid JSON. Formats that are
-// rewritten to JSON use it to substitute their own messages.
+// converted to JSON use this function to replace such errors with their own messages.
 func IsSyntaxError(e *connect.Error) bool { return e.Malformed }
 
 func (e *syntaxError) Error() string {

@@ -28,7 +28,7 @@ type walker struct {
 	rows  int // completed rows in the current block
 	row   int // total number of rows read
 
-	rowEnds map[int]int // end offset of each row in the block, by start offset; only for REJECTS INTO
+	rowEnds map[int]int // maps the start offset of each row in the block to its end offset; only for REJECTS INTO
 
 	// The following fields hold the state of the current row.
 	novel  string       // path of an unknown key, if any
@@ -209,7 +209,8 @@ func (w *walker) readRow(row []byte) *syntaxError {
 	end := -1
 	switch {
 	case w.policy != connect.Fail && w.checkValue(start, 0) < 0:
-		// Whether a row is skipped must not depend on which columns are read.
+		// The whole row is validated here, because whether a row is skipped must not depend on
+		// which columns are read.
 	case w.layout.kind != objects:
 		end = w.readPlainRow(start)
 	case w.data[start] != '{':

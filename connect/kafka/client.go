@@ -45,7 +45,7 @@ type topicInfo struct {
 
 func (t *topicInfo) partitions() []int32 { return slices.Sorted(maps.Keys(t.leaders)) }
 
-// newClient returns a client that gives up quickly, because its callers do their own retries.
+// newClient returns a client that does few retries, because its callers do their own.
 func newClient(s *settings, more ...kgo.Opt) (*client, error) {
 	options, err := s.connectionOptions()
 	if err != nil {
@@ -62,7 +62,7 @@ func newClient(s *settings, more ...kgo.Opt) (*client, error) {
 	return &client{cl, map[string]*topicInfo{}, memory}, nil
 }
 
-// withClient calls a function with a client that nobody else is using.
+// withClient calls the given function with a client that is reserved for that call.
 func (c *kafkaConnector) withClient(s *settings, use func(*client) error) (err error) {
 	cl, ok := c.clients.Take(s.key())
 	if !ok {
@@ -113,7 +113,8 @@ func isTransient(err error) bool {
 		errkind.Of(err) == errkind.Unavailable
 }
 
-// retry calls a function until it succeeds, fails permanently, or has failed for about 30 seconds.
+// retry calls a function until it succeeds, fails permanently, or has kept failing for about 30
+// seconds.
 func retry(ctx context.Context, call func() error) error {
 	return external.Retry(ctx, func() (bool, error) {
 		err := call()
@@ -124,7 +125,7 @@ func retry(ctx context.Context, call func() error) error {
 	})
 }
 
-// explain converts an error from franz-go to an error that names the topic and has a kind.
+// explain converts an error from franz-go to an error that names the topic and has an error kind.
 func (s *settings) explain(err error) error {
 	if err == nil || errors.Is(err, context.Canceled) || errors.As(err, new(*connect.Error)) {
 		return connect.WithFile(err, s.url)

@@ -10,17 +10,18 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// deliveriesTopic holds a deliveryRecord for each stream, keyed by the stream's ID. A consumer
-// group cannot be used instead, because its offsets expire while a job is paused.
+// deliveriesTopic is the topic that holds a deliveryRecord for each stream, keyed by the stream's
+// ID. A consumer group cannot be used instead, because its offsets expire while a job is paused.
 const deliveriesTopic = "_rainsql_deliveries"
 
-// deliveriesConfig keeps the topic small, because each new producer reads all of it.
+// deliveriesConfig configures the deliveries topic to stay small, because each new producer reads
+// the whole topic.
 func deliveriesConfig() map[string]*string {
 	return map[string]*string{"cleanup.policy": new("compact"), "segment.bytes": new("16777216")}
 }
 
-// A deliveryRecord states that the messages of all epochs up to Epoch are committed, and so are the
-// first Rows messages after those.
+// A deliveryRecord records a stream's progress. The messages of all epochs up to the Epoch field
+// are committed. The Rows field is the number of further messages that are also committed.
 type deliveryRecord struct {
 	Epoch int64 `json:"epoch"`
 	Rows  int64 `json:"rows,omitempty"`
@@ -41,7 +42,8 @@ func (c *kafkaConnector) LastDelivery(
 	if err != nil {
 		return 0, err
 	}
-	if old, ok := c.producers.Take(producerKey(s, stream)); ok { // another server may have delivered since
+	// discard the cached producer; another server may have delivered newer epochs
+	if old, ok := c.producers.Take(producerKey(s, stream)); ok {
 		old.Close()
 	}
 	p, err := c.streamProducer(ctx, s, o, stream)
@@ -53,8 +55,9 @@ func (c *kafkaConnector) LastDelivery(
 	return epoch, nil
 }
 
-// streamProducer returns the producer of a stream, with the progress that it has committed. That
-// progress can only be out of date if the producer has been fenced, and then it cannot commit.
+// streamProducer returns the producer of a stream, along with the progress that the producer has
+// committed. That progress is out of date only if the producer has been fenced, in which case the
+// producer cannot commit anything.
 func (c *kafkaConnector) streamProducer(
 	ctx context.Context, s *settings, o connect.Options, stream string,
 ) (*producer, error) {
@@ -76,7 +79,7 @@ func (c *kafkaConnector) streamProducer(
 }
 
 // readDelivery returns the last committed record of a stream. It first waits for the open
-// transactions of other streams, because they hide the records after them.
+// transactions of other streams to end, because an open transaction hides all later records.
 func (cl *client) readDelivery(ctx context.Context, stream string) (last deliveryRecord, _ error) {
 	topic, err := cl.describeTopic(ctx, deliveriesTopic)
 	if err != nil {

@@ -35,7 +35,8 @@ func (c *kafkaConnector) DescribeStream(
 	return c.describe(ctx, path, o, &earlier)
 }
 
-// describe describes a topic. The earlier argument is nil unless the topic is followed.
+// describe returns the description of a topic. The argument named earlier is nil unless the topic
+// is read as a stream.
 func (c *kafkaConnector) describe(
 	ctx context.Context, path string, o connect.Options, earlier *connector.Resumed,
 ) (t *connector.Table, _ error) {
@@ -52,7 +53,8 @@ func (c *kafkaConnector) describe(
 			return err
 		}
 		from := b.first
-		if earlier == nil || earlier.Columns == nil { // the start option of a resumed stream may be out of range
+		// ignore the start option when resuming, since it may be out of range by now
+		if earlier == nil || earlier.Columns == nil {
 			if from, err = cl.startOffsets(ctx, s, b, o); err != nil {
 				return err
 			}
@@ -74,7 +76,8 @@ func (c *kafkaConnector) describe(
 	return t, err
 }
 
-// hasOpenTransaction reports whether some messages before the given ends are not stable yet.
+// hasOpenTransaction reports whether an open transaction still hides any messages before the given
+// end offsets.
 func (cl *client) hasOpenTransaction(ctx context.Context, b bounds, ends offsets) bool {
 	if countOffsets(b.ends, ends) == 0 {
 		return false
@@ -84,7 +87,7 @@ func (cl *client) hasOpenTransaction(ctx context.Context, b bounds, ends offsets
 }
 
 func resolveSourceOptions(s *settings, o connect.Options) (connect.Options, error) {
-	format := cmp.Or(strings.TrimSuffix(o.Format, "l"), "json") // jsonl is accepted too
+	format := cmp.Or(strings.TrimSuffix(o.Format, "l"), "json") // accept "jsonl" as an alias for "json"
 	if !slices.Contains(decode.Formats, format) {
 		return o, s.errorf(connect.Suggest(o.Format, decode.Formats), "unknown format '%s'", o.Format)
 	}
@@ -92,7 +95,8 @@ func resolveSourceOptions(s *settings, o connect.Options) (connect.Options, erro
 		return o, s.errorf("use 'fail' or 'skip'", "invalid option on_data_loss = '%s'", loss)
 	}
 	if format == "csv" && len(o.Columns) == 0 {
-		return o, s.errorf("list them in order: (columns = (name TYPE, …))", "CSV messages need the columns option")
+		return o, s.errorf("list the fields in order: (columns = (name TYPE, …))",
+			"the columns option is required to read CSV messages")
 	}
 	o.Format, o.Samples, o.Custom = formatPrefix+format, nil, maps.Clone(o.Custom)
 	if o.Custom == nil {
@@ -131,8 +135,8 @@ const (
 	sampleBytes       = 16 << 20
 )
 
-// sample returns the first messages after the start position, followed by the latest messages, of
-// some partitions.
+// sample reads messages from some of the partitions. It returns the first messages after the start
+// position, followed by the latest messages.
 func (cl *client) sample(ctx context.Context, b bounds, from offsets) (sample []*kgo.Record, _ error) {
 	partitions := slices.DeleteFunc(b.topic.partitions(), func(id int32) bool {
 		return b.first[id].At >= b.ends[id].At
@@ -193,7 +197,7 @@ func (c *kafkaConnector) newTable(
 	}
 	o.Reading = &connect.Reading{Schema: found.Latest}
 	if earlier != nil && earlier.Reading != nil && !earlier.Edited {
-		o.Reading = earlier.Reading // the saved columns have the names of this schema
+		o.Reading = earlier.Reading // keep the earlier schema, because the saved columns use its field names
 	}
 	declared, keyType, err := splitDeclaredColumns(s, o.Columns)
 	if err != nil {
@@ -236,8 +240,8 @@ func splitDeclaredColumns(s *settings, columns types.Schema) (rest types.Schema,
 	return rest, key, nil
 }
 
-// valueColumns returns the columns of the message values. The declared columns change the types of
-// the columns that were found, or add columns.
+// valueColumns returns the columns of the message values. A declared column either overrides the
+// type of a detected column or adds a new column.
 func valueColumns(
 	ctx context.Context, s *settings, found decode.Findings, declared types.Schema,
 ) (types.Schema, error) {

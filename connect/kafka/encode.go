@@ -25,10 +25,10 @@ type encoder struct {
 	hasDeletion bool // the last column is connector.DeletedColumn
 }
 
-// A part is the key or the value of a message.
+// A part describes how to encode either the key or the value of a message.
 type part struct {
 	columns []int
-	lines   write.Encoder // nil if the part is the plain value of its only column
+	lines   write.Encoder // nil if the part has a single column whose value is written as is
 }
 
 func newEncoder(s *settings, schema types.Schema, o connect.Options) (e *encoder, err error) {
@@ -40,7 +40,7 @@ func newEncoder(s *settings, schema types.Schema, o connect.Options) (e *encoder
 	for _, name := range o.Key {
 		i := slices.Index(schema.Names(), name)
 		if i < 0 {
-			return nil, s.errorf("", "key column %q is not in the rows to deliver", name)
+			return nil, s.errorf("", "key column %q is missing from the rows being written", name)
 		}
 		e.key.columns, keyFields = append(e.key.columns, i), append(keyFields, schema[i])
 	}
@@ -64,7 +64,8 @@ func newEncoder(s *settings, schema types.Schema, o connect.Options) (e *encoder
 			})
 		}
 		if len(e.value.columns) != 1 {
-			err = s.errorf("select one column, or use format json", "format text needs one column besides the key")
+			err = s.errorf("select one column, or use format json",
+				"format text requires exactly one column in addition to the key columns")
 		}
 	default:
 		err = s.errorf("use json, csv or text", "format '%s' cannot be written to Kafka", format)
@@ -119,7 +120,8 @@ func (e *encoder) encode(topic string, cols []arrow.Array, from, rows int) ([]kg
 	return messages, err
 }
 
-// A rowFunc appends a part of row i to dst. It returns nil if the part is NULL.
+// A rowFunc appends the key or the value for row i to dst. It returns nil if that key or value is
+// NULL.
 type rowFunc = func(dst []byte, i int) ([]byte, error)
 
 func (p part) rowFunc(all []arrow.Array) (rowFunc, error) {
@@ -138,7 +140,7 @@ func (p part) rowFunc(all []arrow.Array) (rowFunc, error) {
 		switch col := cols[0]; {
 		case col.IsNull(i):
 			return nil, nil
-		case col.DataType().ID() == arrow.BINARY_VIEW: // AppendValue would escape the bytes
+		case col.DataType().ID() == arrow.BINARY_VIEW: // bypass AppendValue, which would escape the bytes
 			return append(dst, vec.ValueAt(col, i).([]byte)...), nil
 		default:
 			return text.AppendValue(dst, col, i), nil
@@ -146,7 +148,7 @@ func (p part) rowFunc(all []arrow.Array) (rowFunc, error) {
 	}, nil
 }
 
-// An arena allocates the keys and values of many messages together.
+// An arena allocates memory for the keys and values of many messages in large blocks.
 type arena struct{ free []byte }
 
 func (a *arena) add(appendPart rowFunc, row int) ([]byte, error) {

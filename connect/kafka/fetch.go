@@ -28,8 +28,8 @@ func partitionName(topic string, partition int32) string {
 	return fmt.Sprintf("%s/%d", topic, partition)
 }
 
-// Limits on splits. A reader fetches up to fetchBytes past the end of its split, so a split is much
-// larger than that.
+// These constants limit the splits. A reader fetches up to fetchBytes past the end of its split, so
+// a split must be much larger than fetchBytes.
 const (
 	fetchBytes = 1 << 20
 	splitBytes = 16 << 20
@@ -62,21 +62,22 @@ func countOffsets(from, to offsets) (n int64) {
 	return n
 }
 
-// readRange calls a function with the committed messages of a range, in order, until that function
-// returns an error. The messages are valid only during the call.
+// readRange passes the committed messages of a range to the given function, in order, and stops if
+// the function returns an error. The messages are valid only during the call.
 func (cl *client) readRange(ctx context.Context, topic string, r offsetRange, visit func([]*kgo.Record) error) error {
 	for r.From < r.To {
 		var records []*kgo.Record
 		err := retry(ctx, func() (err error) {
 			if records, err = cl.fetch(ctx, topic, &r); err != nil {
-				delete(cl.topics, topic) // the leader may have changed
+				delete(cl.topics, topic) // drop the cached metadata, since the partition's leader may have changed
 			}
 			return err
 		})
 		if errors.Is(err, kerr.OffsetOutOfRange) {
 			return &connect.Error{
 				Msg:  fmt.Sprintf("offset %d of partition %d was deleted while it was being read", r.From, r.Partition),
-				Hint: "increase the topic's retention, or start later with the start option", Err: connector.ErrChanged,
+				Hint: "increase the topic's retention, or use the start option to begin at a later offset",
+				Err:  connector.ErrChanged,
 			}
 		}
 		if err == nil && len(records) > 0 {
@@ -152,7 +153,8 @@ func (cl *client) sendFetch(
 		return nil, errkind.Unavailable.Wrap(err)
 	case err != nil:
 		return nil, err
-	case len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1: // the broker enforces a quota
+	case len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1:
+		// an incomplete response means that the broker is enforcing a quota
 		return nil, kerr.ThrottlingQuotaExceeded
 	}
 	return &resp.Topics[0].Partitions[0], nil

@@ -7,8 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// fetchMemory holds the messages of a client's latest fetch. Reusing it saves about a quarter of
-// the time that reading takes. It needs no lock, because only the client's current user fetches.
+// fetchMemory holds the messages of a client's latest fetch. Reusing this memory reduces the read
+// time by about a quarter. No lock is needed, because a client has only one user at a time.
 type fetchMemory struct {
 	bytes   slab[byte]
 	records slab[kgo.Record]
@@ -31,7 +31,8 @@ func (m *fetchMemory) reset() {
 func (m *fetchMemory) GetDecompressBytes(compressed []byte, codec kgo.CompressionCodecType) []byte {
 	const typicalRatio = 6
 	size, err := s2.DecodedLen(compressed)
-	if codec != kgo.CodecSnappy || err != nil || size < len(compressed)/2 { // the Java client adds a header
+	// estimate the size; the Java client's Snappy header makes the decoded length wrong
+	if codec != kgo.CodecSnappy || err != nil || size < len(compressed)/2 {
 		size = typicalRatio * len(compressed)
 	}
 	return m.bytes.take(size)
@@ -48,11 +49,12 @@ func (*fetchMemory) PutRecords([]kgo.Record) {}
 
 // A slab hands out consecutive parts of one array.
 type slab[T any] struct {
-	items     []T // the parts that are in use
+	items     []T // the parts of the array that have been handed out
 	requested int
 }
 
-// take returns nil if the array is too small, in which case franz-go allocates the memory.
+// take returns the next part of the array. It returns nil if the array is too small, in which case
+// franz-go allocates the memory.
 func (s *slab[T]) take(n int) []T {
 	used := len(s.items)
 	if s.requested += n; used+n > cap(s.items) {
@@ -69,9 +71,10 @@ func (s *slab[T]) reset(limit int) {
 	s.items, s.requested = s.items[:0], 0
 }
 
-var errFetchIsLarge = errors.New("the fetch has been cut short")
+var errFetchIsLarge = errors.New("the fetch response was too large to decode in full")
 
-// A limitedDecompressor stops after maxKeptBytes, because a small fetch can expand a thousandfold.
+// A limitedDecompressor stops once it has produced maxKeptBytes, because a small fetch can expand a
+// thousandfold.
 type limitedDecompressor struct {
 	kgo.Decompressor
 	bytes int

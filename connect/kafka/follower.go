@@ -26,16 +26,16 @@ const (
 // A follower finds the new messages of a topic.
 type follower struct {
 	settings     *settings
-	client       *client // for the rare requests of Next; the watcher has its own
+	client       *client // used for the occasional requests in Next; the watcher has its own client
 	watcher      *watcher
 	topic        *topicInfo
 	notice       func(string)
 	skipsLoss    bool
 	messageBytes int64
 
-	at, next  offsets // the position before and after the splits of the last call to Next
+	at, next  offsets // the positions before and after the splits that Next last returned
 	announced map[int32]bool
-	mustSave  bool // the start position is not in a checkpoint yet
+	mustSave  bool // set until the start position has been saved in a checkpoint
 	isDrained bool
 }
 
@@ -101,7 +101,7 @@ func (f *follower) checkSameTopic(id []byte, now *topicInfo) error {
 	hasID := func(id []byte) bool { return len(bytes.Trim(id, "\x00")) > 0 }
 	if hasID(id) && !bytes.Equal(id, now.id[:]) {
 		if err := f.handleLoss("the topic has been deleted and created again, " +
-			"or the URL now names another cluster"); err != nil {
+			"or the URL now refers to a different Kafka cluster"); err != nil {
 			return err
 		}
 		f.at = offsets{}
@@ -160,8 +160,8 @@ func (f *follower) Next(ctx context.Context) ([]connect.TableSplit, error) {
 	return splits, nil
 }
 
-// checkPosition checks that a partition still has the messages at and before the position. The ok
-// result is false if that cannot be determined at the moment.
+// checkPosition checks that a partition still contains the messages at and before the follower's
+// position. The ok result is false if that cannot be determined at the moment.
 func (f *follower) checkPosition(ctx context.Context, id int32, b bounds) (ok bool, _ error) {
 	at, isKnown := f.at[id]
 	first, hasFirst := b.first[id]
@@ -175,10 +175,10 @@ func (f *follower) checkPosition(ctx context.Context, id int32, b bounds) (ok bo
 	if at.Epoch >= 0 && end.Epoch > at.Epoch {
 		kept, err := f.client.endOfEpoch(ctx, f.topic.name, id, at.Epoch)
 		if err != nil {
-			return false, context.Cause(ctx) // the watcher reports an unreachable broker
+			return false, context.Cause(ctx) // ignore the error here, because the watcher reports unreachable brokers
 		}
 		if kept >= 0 && kept < at.At {
-			err := f.handleLoss("the broker has lost offsets %d to %d of partition %d after they were read",
+			err := f.handleLoss("the broker lost offsets %d to %d of partition %d after the query had read them",
 				kept, at.At-1, id)
 			if at.At = kept; err != nil {
 				return false, err
@@ -217,8 +217,8 @@ func (f *follower) Wait(ctx context.Context) error {
 	}
 }
 
-// Drain implements connector.Drainer. It fixes the end of the topic, so that a draining job ends
-// even if producers keep writing.
+// Drain implements connector.Drainer. It freezes the end offsets of the topic, so that a draining
+// job ends even if producers keep writing.
 func (f *follower) Drain() bool {
 	if f.isDrained {
 		b, _ := f.watcher.latest()

@@ -13,7 +13,7 @@
 //
 // A sink writes in a transaction. A stream's transaction also records the last delivered epoch in a
 // compacted topic (deliveries.go). Each stream has one transactional ID, so a new producer fences
-// its predecessor before it reads that record.
+// the previous producer before it reads the recorded epoch.
 package kafka
 
 import (
@@ -44,8 +44,8 @@ var Driver = connector.Driver{
 
 type kafkaConnector struct {
 	access    external.Access
-	clients   idle.Pool[*client]   // by settings.key
-	producers idle.Pool[*producer] // by producerKey
+	clients   idle.Pool[*client]   // keyed by settings.key
+	producers idle.Pool[*producer] // keyed by producerKey
 
 	mu         sync.Mutex
 	registries map[string]*decode.Registry
@@ -67,6 +67,6 @@ func (c *kafkaConnector) Close() error {
 	return nil
 }
 
-// formatPrefix starts the format in the options of a plan. Without it, the planner would treat a
-// topic as a JSON or CSV file.
+// formatPrefix is prepended to the format name in the options of a plan. Without it, the planner
+// would treat a topic as a JSON or CSV file.
 const formatPrefix = "kafka "

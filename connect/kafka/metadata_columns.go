@@ -36,8 +36,8 @@ var metadataColumns = types.Schema{
 	deletedColumn:   {Name: connector.DeletedColumn, Type: types.BOOL},
 }
 
-// metadataFor returns the metadata columns for messages with the given fields. A column gets more
-// leading underscores if a field has its name.
+// metadataFor returns the metadata columns for messages with the given fields. If a field has the
+// same name as a metadata column, the column gets additional leading underscores.
 func metadataFor(fields types.Schema, key types.Type) types.Schema {
 	columns := slices.Clone(metadataColumns)
 	columns[keyColumn].Type = key
@@ -59,7 +59,8 @@ func hasMetadataColumns(schema types.Schema) bool {
 		})
 }
 
-// buildMetadata builds the metadata column at the given position for some rows.
+// buildMetadata builds one metadata column for the given rows. The column is identified by its
+// position.
 func buildMetadata(mem memory.Allocator, column int, t types.Type, rows []row) arrow.Array {
 	switch column {
 	case keyColumn:
@@ -71,7 +72,8 @@ func buildMetadata(mem memory.Allocator, column int, t types.Type, rows []row) a
 	case timestampColumn:
 		b := vec.NewFixedBuilder[int64](mem, t.Arrow(), len(rows))
 		for i, r := range rows {
-			if b.Values[i] = r.Timestamp.UnixMicro(); r.Timestamp.UnixMilli() == -1 { // the producer set no time
+			// the producer did not set a timestamp
+			if b.Values[i] = r.Timestamp.UnixMicro(); r.Timestamp.UnixMilli() == -1 {
 				b.Set(i)
 			}
 		}

@@ -37,14 +37,15 @@ type offsetQuery struct {
 var (
 	logStart = offsetQuery{timestamp: -2}
 	logEnd   = offsetQuery{timestamp: -1}
-	// stableEnd is the end of the messages that do not follow the start of an open transaction.
+	// stableEnd selects the last stable offset, which is the end of the messages that precede all
+	// open transactions.
 	stableEnd = offsetQuery{timestamp: -1, isolation: readCommitted}
 )
 
 const readCommitted = 1
 
-// listOffsets returns an offset for each partition. After an error, it returns those that are
-// known.
+// listOffsets returns an offset for each partition. After an error, it still returns the offsets
+// that are known.
 func (cl *client) listOffsets(ctx context.Context, t *topicInfo, q offsetQuery) (offsets, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -77,8 +78,8 @@ func (cl *client) listOffsets(ctx context.Context, t *topicInfo, q offsetQuery) 
 	return found, failure
 }
 
-// waitForStableEnd returns the current ends of a topic, once the transactions before them have
-// ended.
+// waitForStableEnd returns the current end offsets of a topic. It first waits for the transactions
+// that started before those offsets to end.
 func (cl *client) waitForStableEnd(ctx context.Context, t *topicInfo) (offsets, error) {
 	ends, err := cl.listOffsets(ctx, t, logEnd)
 	for try := 0; err == nil; try++ {
@@ -102,7 +103,7 @@ func (cl *client) readBounds(ctx context.Context, s *settings) (b bounds, err er
 	if b.topic, err = cl.findTopic(ctx, s); err != nil {
 		return b, err
 	}
-	err = retry(ctx, func() (err error) { // a partition may be between leaders
+	err = retry(ctx, func() (err error) { // retry, because a partition may temporarily have no leader
 		if b.first, err = cl.listOffsets(ctx, b.topic, logStart); err == nil {
 			b.ends, err = cl.listOffsets(ctx, b.topic, stableEnd)
 		}
@@ -125,7 +126,7 @@ func (cl *client) startOffsets(ctx context.Context, s *settings, b bounds, o con
 	if at, ok := parseStartTime(start, o.TimeZone); ok {
 		found, err := cl.listOffsets(ctx, b.topic, offsetQuery{max(0, (at+999)/1000), readCommitted})
 		for id, p := range found {
-			if p.At < 0 { // no message is that late
+			if p.At < 0 { // the partition has no message at or after the start time
 				p = b.ends[id]
 			}
 			found[id] = offset{p.At, b.ends[id].Epoch}
@@ -143,9 +144,9 @@ func (cl *client) startOffsets(ctx context.Context, s *settings, b bounds, o con
 			return nil, s.errorf("use 'earliest', 'latest', 'group', a timestamp, or offsets such as '0:15,1:20'",
 				"invalid option start = '%s'", start)
 		case !exists:
-			return nil, s.errorf("", "the start option names partition %d, which does not exist", id)
+			return nil, s.errorf("", "the start option refers to partition %d, which does not exist", id)
 		case at < first.At || at > end.At:
-			return nil, s.errorf("", "cannot start partition %d at offset %d; its offsets range from %d to %d",
+			return nil, s.errorf("", "cannot start reading partition %d at offset %d; its offsets range from %d to %d",
 				id, at, first.At, end.At)
 		default:
 			found[int32(id)] = offset{at, end.Epoch}

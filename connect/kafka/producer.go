@@ -40,13 +40,13 @@ const (
 type producer struct {
 	*client
 	timeout   time.Duration
-	maxBytes  int            // of a batch of messages
+	maxBytes  int            // maximum size of a batch of messages
 	delivered deliveryRecord // for a stream, the progress that was last committed
 	outage    outageDetector
 }
 
 // maxOutage is how long a stream's transaction waits for an unreachable broker. Waiting for the
-// transaction timeout instead would hide the cause of the delay for a minute.
+// full transaction timeout would hide the cause of the delay for a minute.
 const maxOutage = 5 * time.Second
 
 // An outageDetector cancels a transaction if connections keep failing while no messages are
@@ -55,12 +55,12 @@ type outageDetector struct {
 	written atomic.Int64 // number of acknowledged messages
 
 	mu           sync.Mutex
-	cancel       context.CancelCauseFunc // of the latest transaction, or nil
+	cancel       context.CancelCauseFunc // cancels the latest transaction; may be nil
 	failingSince time.Time
-	writtenThen  int64 // the value of the written field at that time
+	writtenThen  int64 // the value of the field named written at the time failingSince
 }
 
-// watch returns a context for a transaction, which also ends if there is an outage.
+// watch returns a context for a transaction. The context is canceled if there is an outage.
 func (d *outageDetector) watch(ctx context.Context) context.Context {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -82,8 +82,8 @@ func (d *outageDetector) OnBrokerConnect(_ kgo.BrokerMetadata, _ time.Duration, 
 	}
 }
 
-// newProducer creates the topic if necessary. It returns once any earlier producer with the same ID
-// has been fenced and its transaction has ended.
+// newProducer returns a producer, and creates the topic if necessary. It does not return until any
+// earlier producer with the same ID has been fenced and that producer's transaction has ended.
 func newProducer(
 	ctx context.Context, s *settings, o connect.Options, id string, timeout time.Duration,
 ) (*producer, error) {
@@ -116,8 +116,9 @@ func newProducer(
 	return p, nil
 }
 
-// waitForRoom limits the messages that are not acknowledged yet. At its own limit, franz-go would
-// admit one message at a time, which is about ten times slower.
+// waitForRoom limits the number of unacknowledged messages. The limit in franz-go is not used,
+// because once that limit is reached, franz-go admits one message at a time, which is about ten
+// times slower.
 func (p *producer) waitForRoom(ctx context.Context) error {
 	if p.BufferedProduceBytes() < maxBufferedBytes && p.BufferedProduceRecords() < maxBufferedMessages {
 		return nil
@@ -139,18 +140,19 @@ func (p *producer) checkSize(m *kgo.Record) error {
 
 const messageSizeHint = "raise max.request.size in " + configVariable + ", and the topic's max.message.bytes"
 
-// waitUntilReadable waits briefly for a committed transaction to become visible, which happens
-// after the broker has acknowledged it. The transactions of other producers can delay this.
+// waitUntilReadable waits briefly for a committed transaction to become visible. A transaction
+// becomes visible only some time after the broker has acknowledged the commit. The transactions of
+// other producers can delay this.
 func (p *producer) waitUntilReadable(ctx context.Context, topic string) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	if t := p.topics[topic]; t != nil {
-		_, _ = p.waitForStableEnd(ctx, t) // the messages are committed regardless
+		_, _ = p.waitForStableEnd(ctx, t) // the messages are committed even if the wait fails
 	}
 }
 
 func (p *producer) initTransactions(ctx context.Context) error {
-	return retry(ctx, func() error { // a new cluster first has to create its transaction log
+	return retry(ctx, func() error { // retry, because a new Kafka cluster first has to create its transaction log
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
 		_, _, err := p.ProducerID(ctx)
@@ -172,7 +174,7 @@ func (s *settings) compression() (kgo.CompressionCodec, error) {
 }
 
 // keyPartitioner chooses the same partitions as the Java client. Messages whose key is NULL all go
-// to one partition, so that they stay in order like those of any other key.
+// to one partition, so that they stay in order, just like messages that share any other key.
 func keyPartitioner() kgo.Partitioner {
 	return kgo.BasicConsistentPartitioner(func(topic string) func(*kgo.Record, int) int {
 		byKey := kgo.StickyKeyPartitioner(nil).ForTopic(topic)

@@ -89,7 +89,7 @@ type reader struct {
 	rows  []row
 }
 
-// A row is a line in reader.lines. A message normally has one row.
+// A row identifies one line in reader.lines. A message normally has one row.
 type row struct {
 	*kgo.Record
 	start     int64  // offset in reader.lines
@@ -97,7 +97,7 @@ type row struct {
 	isDeleted bool
 }
 
-// convert yields the rows of some messages.
+// convert converts the given messages and yields their rows.
 func (r *reader) convert(records []*kgo.Record) error {
 	for some := range slices.Chunk(records, maxConvertedMessages) {
 		if err := r.convertChunk(some); err != nil {
@@ -157,7 +157,8 @@ func (r *reader) handleInvalid(m *kgo.Record, invalid *decode.InvalidError) erro
 	switch {
 	case r.policy == connect.Fail:
 		return r.locate(m, &connect.Error{Msg: invalid.Msg, Hint: cmp.Or(invalid.Hint, skipHint)})
-	case r.policy == connect.Nullify && !r.isKeyed: // a row with a NULL key would replace other such rows
+	case r.policy == connect.Nullify && !r.isKeyed:
+		// this excludes keyed tables, where a row with a NULL key would replace other such rows
 		r.stats.Nulled++
 		r.rows = append(r.rows, row{Record: m, start: int64(len(r.lines)), key: bytes.ToValidUTF8(m.Key, nil)})
 		r.lines = append(r.lines, "{}\n"...)
@@ -225,7 +226,8 @@ func (r *reader) parse() (err error) {
 	}
 }
 
-// valueScan returns the scan of the JSON lines. Its first column identifies the line.
+// valueScan returns the scan that is used to read the JSON lines. The first column of that scan
+// identifies the line.
 func (r *reader) valueScan() connect.Scan {
 	scan := connect.Scan{
 		Columns: []connect.Column{{Index: -1, Pseudo: connect.PseudoOffset}},
@@ -245,7 +247,8 @@ func (r *reader) valueScan() connect.Scan {
 	return scan
 }
 
-// keptRows returns the rows whose lines have the given offsets, and the rows after those.
+// keptRows returns the rows whose lines start at the given offsets. It also returns the remaining
+// rows that come after the last of them.
 func keptRows(rows []row, starts []int64) (kept, rest []row) {
 	if n := len(starts); rows[n-1].start == starts[n-1] {
 		return rows[:n], rows[n:]
@@ -259,7 +262,8 @@ func keptRows(rows []row, starts []int64) (kept, rest []row) {
 	return kept, rows
 }
 
-// withMetadata converts a batch of valueScan to a batch of the reader's scan.
+// withMetadata converts a batch that was read with valueScan to a batch with the columns that the
+// reader's scan requests.
 func (r *reader) withMetadata(values *connect.Batch, rows []row) *connect.Batch {
 	values.Columns[0].Release()
 	b, next := &connect.Batch{Rows: values.Rows, Columns: make([]arrow.Array, len(r.scan.Columns))}, values.Columns[1:]

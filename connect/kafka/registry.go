@@ -34,13 +34,14 @@ func (c *kafkaConnector) decodeConfig(s *settings, o connect.Options) (cfg decod
 	return cfg, nil
 }
 
-// findRegistry returns the schema registry that a query or the properties name, or nil.
+// findRegistry returns the schema registry that is named in the query or in the client properties,
+// or nil if there is none.
 func (c *kafkaConnector) findRegistry(s *settings, address string) (*decode.Registry, error) {
 	configured, _, _ := strings.Cut(s.properties["schema.registry.url"], ",")
 	access, credentials := c.access, ""
 	if address = cmp.Or(address, configured); address == "" {
 		return nil, nil //nolint:nilnil // most formats need no registry
-	} else if address == configured { // the operator has chosen this registry
+	} else if address == configured { // this registry is trusted, because the operator configured it
 		access.CheckIP, credentials = nil, s.properties["basic.auth.user.info"]
 	} else if access.CheckAddress != nil {
 		if err := access.CheckAddress(address); err != nil {

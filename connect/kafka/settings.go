@@ -26,7 +26,7 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 )
 
-// configVariable lists the client properties files.
+// configVariable is the name of the variable that lists the client properties files.
 const configVariable = "RAINSQL_KAFKA_CONFIG"
 
 // settings holds everything needed to reach a topic. The properties may contain secrets.
@@ -55,7 +55,8 @@ func newSettings(address string, access external.Access) (*settings, error) {
 		return nil, s.errorf("write kafka://HOST:PORT/TOPIC", "is not a valid topic URL")
 	}
 	if strings.Contains(u.Host, ",") {
-		return nil, s.errorf("list the others as bootstrap.servers in "+configVariable, "must name exactly one broker")
+		return nil, s.errorf("list the other brokers as bootstrap.servers in "+configVariable,
+			"must name exactly one broker")
 	}
 	s.broker, s.topic = withPort(u.Host), u.Path[1:]
 	if s.properties, err = findProperties(s.broker, access); err != nil {
@@ -69,7 +70,8 @@ func newSettings(address string, access external.Access) (*settings, error) {
 		if !slices.Contains(urlProperties, name) {
 			return nil, s.errorf(connect.Suggest(name, urlProperties), "unknown URL parameter %q", name)
 		}
-		if _, isSet := s.properties[name]; isSet && access.IsShared { // a query must not turn off TLS, for example
+		// a query must not override the server's properties, for example to turn off TLS
+		if _, isSet := s.properties[name]; isSet && access.IsShared {
 			return nil, s.errorf("remove the parameter", "%s is set by the server's configuration", name)
 		}
 		s.properties[name] = query.Get(name)
@@ -98,8 +100,8 @@ func (s *settings) errorf(hint, format string, args ...any) *connect.Error {
 func (s *settings) key() string { return fmt.Sprintf("%s %q", s.broker, s.properties) }
 
 // findProperties returns the first properties file that applies to a broker. A file without
-// bootstrap.servers applies to all brokers, except on a server, whose users could otherwise send
-// its credentials to their own host.
+// bootstrap.servers normally applies to all brokers. On a rainsql server it does not, because users
+// could then send the server's credentials to a host of their own.
 func findProperties(broker string, access external.Access) (map[string]string, error) {
 	for _, file := range filepath.SplitList(access.Getenv(configVariable)) {
 		text, err := os.ReadFile(file)
@@ -109,7 +111,7 @@ func findProperties(broker string, access external.Access) (map[string]string, e
 		properties := parseProperties(string(text))
 		brokers := bootstrapServers(properties)
 		if len(brokers) == 0 && access.IsShared {
-			return nil, errors.New("on a server, each properties file must set bootstrap.servers")
+			return nil, errors.New("on a rainsql server, each Kafka properties file must set bootstrap.servers")
 		}
 		if len(brokers) == 0 || slices.Contains(brokers, broker) {
 			return properties, nil

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// FuzzProperties checks that a password is found after any other lines.
+// FuzzProperties checks that the password property is found regardless of which lines precede it.
 func FuzzProperties(f *testing.F) {
 	f.Add("# comment\r\nclient.id : a\\\n  b\nsasl.jaas.config=x password='y';", "s3cret=#:")
 	f.Fuzz(func(t *testing.T, lines, password string) {

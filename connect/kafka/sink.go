@@ -24,10 +24,10 @@ type sink struct {
 	settings  *settings
 	encoder   *encoder
 	producer  *producer         // nil after Commit or Abort
-	outage    *outageDetector   // of the producer
+	outage    *outageDetector   // the producer's outage detector
 	delivery  *connect.Delivery // nil for a bounded query
 
-	rows, bytes int64 // received by Write
+	rows, bytes int64 // the rows and bytes that Write has received
 	skipped     int64 // leading rows that an earlier attempt has committed
 
 	skipsRows   bool
@@ -58,7 +58,7 @@ func (c *kafkaConnector) NewSink(
 	} else if out.producer, err = c.streamProducer(ctx, s, o, o.Delivery.Stream); err == nil {
 		if out.skipped = out.producer.delivered.Rows; out.producer.delivered.Epoch != o.Delivery.Previous {
 			out.producer.Close()
-			err = errkind.Conflict.New("another copy of the query has written to the topic")
+			err = errkind.Conflict.New("another instance of this query has written to the topic")
 		}
 	}
 	if err != nil {
@@ -105,7 +105,7 @@ func (s *sink) begin() error {
 	// The broker aborts the transaction at this deadline, so there is no point in waiting longer.
 	s.transaction, s.cancel = context.WithTimeoutCause(s.ctx, s.producer.timeout, errkind.Unavailable.Errorf(
 		"the transaction did not finish within transaction.timeout.ms (%v)", s.producer.timeout))
-	if s.delivery != nil { // only a stream retries
+	if s.delivery != nil { // detect outages only for a stream, because only a stream retries
 		s.transaction = s.outage.watch(s.transaction)
 	}
 	return s.producer.BeginTransaction()
@@ -126,8 +126,8 @@ func (s *sink) firstFailure() error {
 	return context.Cause(s.transaction)
 }
 
-// commit commits the open transaction, after checking the result of every message. For a stream, it
-// includes the given progress.
+// commit commits the open transaction, after checking the result of every message. For a stream,
+// the transaction also records the given progress.
 func (s *sink) commit(progress deliveryRecord) error {
 	if err := s.begin(); err != nil {
 		return err
@@ -161,7 +161,7 @@ func (s *sink) Commit() error {
 		return nil
 	}
 	if s.rows < s.skipped {
-		return errors.New("the outbox has fewer rows than were already delivered from it")
+		return errors.New("the outbox contains fewer rows than the topic has already received from it")
 	}
 	if err := s.commit(deliveryRecord{Epoch: s.delivery.Sequence}); err != nil {
 		return s.settings.explain(err)
@@ -171,8 +171,8 @@ func (s *sink) Commit() error {
 	return nil
 }
 
-// abortTimeout limits the attempt to abort a transaction, which would otherwise hide later messages
-// from consumers until it times out.
+// abortTimeout limits how long to try to abort a transaction. A transaction that is left open hides
+// later messages from consumers until it times out.
 const abortTimeout = 5 * time.Second
 
 // Abort implements connect.Sink.
@@ -185,7 +185,8 @@ func (s *sink) Abort() error {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), abortTimeout)
 		defer cancel()
 		if s.producer.AbortBufferedRecords(ctx) == nil {
-			_ = s.producer.EndTransaction(ctx, kgo.TryAbort) // the broker aborts it eventually
+			// if this fails, the broker eventually aborts the transaction
+			_ = s.producer.EndTransaction(ctx, kgo.TryAbort)
 		}
 	}
 	s.producer.Close()

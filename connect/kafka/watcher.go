@@ -23,7 +23,8 @@ const (
 	maxPollInterval  = 100 * time.Millisecond
 	metadataInterval = time.Second
 	commitInterval   = time.Second
-	// warnAfter is how long a broker may be unreachable, or a transaction open, without a warning.
+	// warnAfter is how long a broker may be unreachable, or a transaction may stay open, before a
+	// warning is issued.
 	warnAfter = 10 * time.Second
 )
 
@@ -32,18 +33,18 @@ const (
 type watcher struct {
 	settings *settings
 	client   *client
-	group    string // "" to report no progress
+	group    string // the consumer group; if empty, progress is not reported
 	changed  chan struct{}
 	cancel   context.CancelFunc
 	work     sync.WaitGroup
-	started  offsets // the start of each partition when the watcher started
+	started  offsets // the first offset of each partition when the watcher started
 
 	mu           sync.Mutex
-	bounds       bounds // its maps are replaced, never modified
+	bounds       bounds // the maps in this field are replaced, never modified
 	failure      error  // the error of the last poll
 	failingSince time.Time
-	blockedSince map[int32]time.Time // when each partition's stable end stopped behind its log end
-	progress     offsets             // committed to the checkpoint, but not to the group yet
+	blockedSince map[int32]time.Time // when each partition's stable end got stuck behind its log end
+	progress     offsets             // offsets that are in the checkpoint but not yet committed to the consumer group
 	groupFailure error
 	freezeAt     time.Time // see the freeze method
 	isFrozen     bool
@@ -91,8 +92,8 @@ func (w *watcher) latest() (bounds, error) {
 	return w.bounds, nil
 }
 
-// freeze makes the watcher stop after the first successful poll that starts after the first call.
-// It reports whether the watcher has stopped.
+// freeze makes the watcher stop after one more successful poll. That poll must start after the
+// first call to freeze. The result reports whether the watcher has stopped.
 func (w *watcher) freeze() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -133,7 +134,8 @@ func (w *watcher) pollBounds(ctx context.Context) {
 	}
 }
 
-// refreshTopic updates the partitions and their first offsets, and returns their log ends.
+// refreshTopic updates the list of partitions and their first offsets, and returns their log end
+// offsets.
 func (w *watcher) refreshTopic(ctx context.Context, b *bounds) (logEnds offsets, _ error) {
 	topic, err := w.client.describeTopic(ctx, b.topic.name)
 	if err != nil {
@@ -182,7 +184,7 @@ func (w *watcher) setProgress(at offsets) {
 }
 
 // commitProgress reports the latest checkpointed position to the consumer group. The group's
-// offsets are only for monitoring, so a failure is only a warning.
+// offsets are used only for monitoring, so a failure causes just a warning.
 func (w *watcher) commitProgress(ctx context.Context) {
 	w.mu.Lock()
 	progress := w.progress
@@ -220,7 +222,8 @@ func (w *watcher) warnings(at offsets) (list []connector.Warning) {
 		})
 	}
 	if w.failure != nil && time.Since(w.failingSince) >= warnAfter {
-		warn("the query continues when the topic is available", "cannot check for new messages: %v", w.failure)
+		warn("the query will continue when the topic is available again",
+			"cannot check for new messages: %v", w.failure)
 	}
 	if errors.Is(w.groupFailure, kerr.UnknownMemberID) {
 		warn("stop those consumers, or choose another group", "consumer group %s has other consumers", w.group)
@@ -233,13 +236,14 @@ func (w *watcher) warnings(at offsets) (list []connector.Warning) {
 		if since, ok := w.blockedSince[id]; ok && !isBlocked && w.failure == nil && time.Since(since) >= warnAfter {
 			isBlocked = true
 			warn("commit or abort the transaction; kafka-transactions.sh can find its producer",
-				"an open transaction hides the messages of partition %d from offset %d", id, w.bounds.ends[id].At)
+				"an open transaction prevents reading partition %d from offset %d onward", id, w.bounds.ends[id].At)
 		}
 		first, end := w.bounds.first[id].At, w.bounds.ends[id].At
-		const minBacklog = 1000 // a short backlog is about to be read
+		const minBacklog = 1000 // a backlog shorter than this will be read soon, so it needs no warning
 		if p, ok := at[id]; ok && !isAtRisk && first > w.started[id].At && end-p.At > max(minBacklog, 4*(p.At-first)) {
 			isAtRisk = true
-			warn("increase the topic's retention", "retention is about to delete unread messages in partition %d", id)
+			warn("increase the topic's retention",
+				"the topic's retention policy is about to delete unread messages in partition %d", id)
 		}
 	}
 	return list

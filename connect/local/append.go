@@ -19,7 +19,7 @@ import (
 // An append copies a temporary file to the end of its target. First, the temporary file gets a
 // trailer that records the target's original size, and is renamed to a well-known name. The renamed
 // file is called the target's *mark*. If the process is killed, readers skip the copied rows while
-// the mark exists, and the next append truncates them. Removing the mark commits the rows.
+// the mark exists, and the next append removes them. Removing the mark commits the rows.
 
 // markEnd is the format of a mark's fixed-length trailer, which records the size of the target
 // before the append.
@@ -199,9 +199,9 @@ func holdsKilledAppend(path, temporary string) bool {
 	return len(k.names) > 1 && k.names[1] == temporary
 }
 
-// endBeforeKilledAppend returns the size of a file before a killed append. The ok result is false
-// if there was no such append, or if the bytes after that offset differ from what the append would
-// have written.
+// endBeforeKilledAppend returns the size that a file had before a killed append. The ok result is
+// false if there was no such append, or if the bytes beyond that size differ from what the append
+// would have written.
 func endBeforeKilledAppend(f *os.File, path string) (end int64, ok bool, err error) {
 	k, err := readMark(path)
 	if k == nil {

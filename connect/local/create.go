@@ -16,11 +16,11 @@ type Writer struct {
 	f           *os.File
 	display     string
 	target      string      // destination path; "" for a device, which is written directly
-	tail        bool        // Commit appends to the target rather than replacing it
+	tail        bool        // if set, Commit appends to the target rather than replacing it
 	lines       bool        // the target is text, so its last line must be terminated before appending
 	mustBeEmpty bool        // the target must still be empty at Commit
 	origInfo    os.FileInfo // the target's metadata when the append started; nil if unknown
-	origSize    int64       // the target's size at that time, excluding any killed append
+	origSize    int64       // the target's size when the append started, excluding any killed append
 	fresh       bool        // the target did not exist and must still not exist at Commit
 	size        int64       // number of bytes written
 	flushed     int64       // number of bytes submitted for writeback
@@ -28,7 +28,7 @@ type Writer struct {
 
 	txn    *Transaction // transaction that publishes the file; if nil, Commit publishes it
 	locked *os.File     // the locked target, while it is being extended or replaced
-	marked bool         // the rows have been copied to the target, starting at the offset stored in the end field
+	marked bool         // set once the rows have been copied to the target, at the offset in the field named end
 	end    int64
 }
 
@@ -104,8 +104,8 @@ func Create(path, display string, mode connect.WriteMode) (*Writer, error) {
 	return w, nil
 }
 
-// IsDirect reports whether writes to a path from a query cannot be rolled back, because the path is
-// a pipe, a device or an open descriptor of this process.
+// IsDirect reports whether a path in a query refers to a pipe, a device or an open descriptor of
+// this process. Writes to such a path cannot be rolled back.
 func IsDirect(path string) bool {
 	name, err := connect.LocalPath(path)
 	if err != nil {

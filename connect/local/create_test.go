@@ -69,7 +69,7 @@ func TestAppendersTakeTurns(t *testing.T) {
 	}
 }
 
-// If two writers both found the file empty, only one may write its first rows.
+// If two writers both found the file empty, only one of them may write the file's first rows.
 func TestSecondBeginnerIsRefused(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "x")
 	if err := write(t, path, "", connect.Replace).Commit(); err != nil {

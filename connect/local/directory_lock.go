@@ -30,7 +30,7 @@ func LockDirectory(ctx context.Context, dir string) (unlock func(), err error) {
 }
 
 func lockFile(ctx context.Context, name string) (unlock func(), err error) {
-	const maxOpenFailures = 5 // another user may remove the file between the two attempts to open it
+	const maxOpenFailures = 5 // retry, because another user may remove the file between the two attempts to open it
 	for retry, failures := 0, 0; ; retry++ {
 		f, err := vfs.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o666)
 		if err != nil {

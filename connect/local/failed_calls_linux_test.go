@@ -166,8 +166,8 @@ func checkNext(t *testing.T, where string, list []fileChange) {
 	}
 }
 
-// TestFailedCalls fails each system call of a commit in turn. The files must be either all old or
-// all new, and all new if the commit succeeded.
+// TestFailedCalls fails each system call of a commit in turn. Afterward, the files must be either
+// all old or all new. If the commit succeeded, they must be all new.
 func TestFailedCalls(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(commits)) {
 		list := commits[name]

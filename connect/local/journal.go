@@ -21,10 +21,11 @@ const journalName = ".rainsql-commit"
 
 // A journalEntry describes one file of a commit. Paths are relative to the journal's directory.
 type journalEntry struct {
-	// The temporary file; "" for an append, whose commit only removes the target's mark.
+	// From is the path of the temporary file. It is empty for an append, because committing an
+	// append only removes the target's mark.
 	From  string `json:"from,omitempty"`
 	To    string `json:"to"`
-	Fresh bool   `json:"fresh,omitempty"` // the file named by To must not exist yet
+	Fresh bool   `json:"fresh,omitempty"` // if set, the file named by the To field must not exist yet
 }
 
 // A journal is the open journal file of a commit in progress. It is nil if the commit needs no

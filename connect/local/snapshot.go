@@ -19,12 +19,12 @@ type Snapshot struct {
 const maxSnapshotFiles = 8192
 
 // snapshotTries limits the retries of a snapshot when files are replaced or added concurrently.
-// growthTries limits the retries when files have only grown, and is lower because logs grow
+// growthTries limits the retries when files have only grown. That limit is lower, because logs grow
 // constantly.
 const snapshotTries, growthTries = 20, 5
 
-// Snapshot opens the files whose paths are returned by the list function. The snapshot is nil if
-// there are too many files, or if a file is missing on every attempt.
+// Snapshot opens the files whose paths the given callback returns. The snapshot is nil if there are
+// too many files, or if a file is missing on every attempt.
 func (t *Transaction) Snapshot(list func() ([]string, error)) (*Snapshot, []string, error) {
 	names, err := list()
 	if err != nil || len(names) > min(maxSnapshotFiles, descriptorLimit()/4) {
@@ -35,8 +35,8 @@ func (t *Transaction) Snapshot(list func() ([]string, error)) (*Snapshot, []stri
 		if err != nil {
 			return nil, nil, err
 		}
-		// If only some of the open files reflect a commit, then that commit is either still in
-		// progress or has since replaced one of the other open files.
+		// If only some of the open files include the changes of a commit, then either that commit
+		// is still in progress, or it has since replaced one of the other open files.
 		if err := finishInterrupted(dirsOf(names)...); err != nil {
 			return nil, nil, errors.Join(err, s.Close())
 		}

@@ -64,7 +64,7 @@ func createBeside(path string, perm fs.FileMode) (*os.File, error) {
 func lockTemporary(f *os.File) (kept bool, err error) {
 	if free, err := vfs.TryLock(f, true); !free && err == nil {
 		return false, nil
-	} // either the file is now locked, or locks are unsupported and no orphans are ever removed
+	} // either the file is now locked, or locks are unsupported, in which case orphans are never removed
 	removed, err := isRemoved(f)
 	return !removed && err == nil, err
 }
@@ -103,13 +103,13 @@ func removeOrphanedFiles(path string) {
 	}
 }
 
-// unknownAge is the minimum age for removing a temporary file whose lock may not be visible. This
-// applies to files from other machines and from earlier releases, some of which do not lock their
-// temporary files.
+// unknownAge is the age that a temporary file must reach before it is removed, if its lock may not
+// be visible. This applies to files from other machines and from earlier releases, some of which do
+// not lock their temporary files.
 const unknownAge = time.Hour
 
-// earlierTemporary reports whether a name is one that earlier releases gave to the temporary files
-// for the given base name.
+// earlierTemporary reports whether a name has the form that earlier releases used for the temporary
+// files of the given base name.
 func earlierTemporary(name, base string) bool {
 	number, ok := strings.CutPrefix(name, "."+base+".")
 	number, temporary := strings.CutSuffix(number, ".tmp")

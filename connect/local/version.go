@@ -11,7 +11,7 @@ type fileVersion struct {
 	device, inode uint64
 	size          int64
 	modified      time.Time
-	several       bool // the query read more than one version
+	several       bool // set if the query read more than one version of the file
 }
 
 func versionOf(info os.FileInfo) fileVersion {

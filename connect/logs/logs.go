@@ -87,7 +87,8 @@ type objectReader struct {
 	err  error
 }
 
-// misfit is put before a line that does not match the format, to make the line invalid JSON.
+// misfit is a prefix that is added to a line that does not match the format, so that the line
+// becomes invalid JSON.
 const misfit = "?"
 
 // Read implements io.Reader.

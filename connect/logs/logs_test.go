@@ -86,7 +86,8 @@ func FuzzLines(f *testing.F) {
 	})
 }
 
-// TestIsAccess checks that a line is recognized only if it ends within the bytes that are read.
+// TestIsAccess checks that IsAccess recognizes a line only if the line endings within the bytes that
+// IsAccess reads.
 func TestIsAccess(t *testing.T) {
 	const line = `::1 - - [05/Jan/2026:10:00:00 +0000] "GET / HTTP/1.1" 200 5`
 	for text, want := range map[string]bool{
@@ -138,8 +139,8 @@ func TestLinesOfOtherForms(t *testing.T) {
 	}
 }
 
-// TestKeyBehindSample checks that a new key is reported as a wrong guess, not as a nonmatching
-// line.
+// TestKeyBehindSample checks that a key that first appears after the sample is reported as a wrong
+// guess, not as a nonmatching line.
 func TestKeyBehindSample(t *testing.T) {
 	o := connect.Options{PlanningNotes: connect.PlanningNotes{KnownColumns: types.Schema{{Name: "n", Type: types.INT}}}}
 	src, err := Open(t.Context(), conntest.File{Data: []byte("n=1 m=2\n")}, "t", "logfmt", o)

@@ -4,8 +4,8 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// commonLayout holds the text layout of a table's files. All files must share one layout for
-// appended data to be readable.
+// commonLayout holds the text layout of a table's files. Appended data can be read only if all
+// files have the same layout.
 type commonLayout struct {
 	file string // the file that determined the layout
 	how  *connect.TextLayout

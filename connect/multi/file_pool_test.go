@@ -13,8 +13,8 @@ import (
 	"github.com/rainsql/rainsql/connect/multi"
 )
 
-// TestOpenedForOthers checks that other readers of a file are unaffected if a reader is canceled
-// while it is opening the file or waiting for it to be opened.
+// TestOpenedForOthers cancels a reader while it is opening a file or waiting for the file to be
+// opened. It checks that other readers of that file are unaffected.
 func TestOpenedForOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		live := 0

@@ -118,7 +118,7 @@ func TestReconcile(t *testing.T) {
 }
 
 // For a text format, the column types come from the first file. A mismatched value in a later file
-// is an error, just as it would be late in a single file.
+// is an error, just as it would be near the end of a single file.
 func TestLateValue(t *testing.T) {
 	live := 0
 	src, err := multi.Open(context.Background(), []string{"1.csv", "2.csv"}, connect.Options{},
@@ -170,8 +170,8 @@ func (t typed) Splits(int64) ([]connect.Split, error) { return nil, nil }
 
 func (t typed) Close() error { return nil }
 
-// TestPlannedFilesWithHeaders checks that with a planned schema, the columns option may still name
-// a column that only some files have.
+// TestPlannedFilesWithHeaders checks that the columns option may name a column that only some files
+// have, even if the schema comes from the plan.
 func TestPlannedFilesWithHeaders(t *testing.T) {
 	yes, live := true, 0
 	schema := types.Schema{{Name: "a", Type: types.INT}, {Name: "b", Type: types.FLOAT}}

@@ -7,8 +7,8 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// neededCounts records which kinds of counts from earlier splits are needed by the readers of any
-// of the files.
+// neededCounts records which kinds of counts, such as quote or line counts, the readers of the
+// files need from earlier splits.
 type neededCounts struct{ always, lines bool }
 
 func (c *neededCounts) add(src connect.Source) {

@@ -91,8 +91,8 @@ func (f *PartitionedSource) CompleteReading(r connect.Reading) connect.Reading {
 }
 
 // scanOfFiles returns the scan without its partition columns. If no column would remain, it adds a
-// placeholder column to keep batches at their usual size, and returns true as the result named
-// rows.
+// placeholder column so that batches keep their usual size. In that case, the result named rows is
+// true.
 func (f *PartitionedSource) scanOfFiles(scan connect.Scan) (own connect.Scan, rows bool) {
 	stored := len(f.schema)
 	own = scan
@@ -131,7 +131,8 @@ func (f *PartitionedSource) Open(ctx context.Context, split connect.Split, scan 
 	own, rows := f.scanOfFiles(scan)
 	if slices.ContainsFunc(scan.Where, func(c connect.Condition) bool { return f.excludes(c, values) }) {
 		if scan.Counts != nil {
-			// Only the splits of this file need the counts, and all of them are skipped.
+			// Only the other splits of this file need these counts, and all of those splits are
+			// skipped too.
 			scan.Counts.Withdraw(split.Ordinal)
 		}
 		return emptyReader{}, nil

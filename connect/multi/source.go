@@ -34,9 +34,10 @@ type Source struct {
 
 // memberFile is one of the files of a source.
 type memberFile struct {
-	file            string
-	options         connect.Options
-	columns         []int         // for each table column, its index in the file or -1; nil if the columns match
+	file    string
+	options connect.Options
+	// for each table column, its index in the file, or -1 if absent; nil if the columns match
+	columns         []int
 	hasTableColumns bool          // the file's columns match the table's in order and type
 	metadata        *FileMetadata // nil if the file must be opened to compute its splits
 	hasGuessedTypes bool          // types are inferred unless the query declares them
@@ -249,8 +250,8 @@ func (t *tableSchema) addColumnsOf(src connect.Source) {
 	}
 }
 
-// hasValues reports whether a file may have non-NULL values in a column. If not, the column's type
-// in that file is meaningless.
+// hasValues reports whether a file may have non-NULL values in a column. If it has none, the
+// column's type in that file is meaningless.
 func hasValues(src connect.Source, column int) bool {
 	switch src := src.(type) {
 	case interface{ HasSeen(column int) bool }:

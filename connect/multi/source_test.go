@@ -54,8 +54,8 @@ func TestSizeOfAllFiles(t *testing.T) {
 	}
 }
 
-// TestKeyOfLaterFile checks that a key missing from a file's sample is still read if a later file
-// makes it a column.
+// TestKeyOfLaterFile checks that a JSON key that is missing from one file's sample is still read
+// from that file if a later file adds the key as a column.
 func TestKeyOfLaterFile(t *testing.T) {
 	src := openTexts(t, "jsonl", `{"a":1}`,
 		strings.Repeat(`{"a":1}`+"\n", 3000)+`{"b":7}`+"\n"+strings.Repeat(`{"a":1}`+"\n", 3000), `{"b":2}`)

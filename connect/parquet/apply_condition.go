@@ -76,7 +76,7 @@ func applyToIntegers[T int8 | int16 | int32 | int64](vals []T, c connect.Conditi
 }
 
 // compareAll clears matches[i] where the comparison is false. NaN is greater than all numbers, and
-// the constant, want, must not be NaN.
+// the constant in the want argument must not be NaN.
 func compareAll[T int8 | int16 | int32 | int64 | float32 | float64, N int64 | float64](
 	vals []T, op connect.Comparison, want N, matches []bool,
 ) {
@@ -125,7 +125,8 @@ func rowTest(a arrow.Array, c connect.Condition) func(i int) bool {
 	return nil
 }
 
-// bytesOfBools returns the same memory as zeros and ones, which can be combined without branches.
+// bytesOfBools reinterprets a slice of bools as bytes that are 0 or 1, which can be combined
+// without branches.
 func bytesOfBools(b []bool) []uint8 {
 	return unsafe.Slice((*uint8)(unsafe.Pointer(unsafe.SliceData(b))), len(b))
 }

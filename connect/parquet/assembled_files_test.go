@@ -108,7 +108,7 @@ func levelRuns(levels ...byte) string {
 func TestLevelsOfPages(t *testing.T) {
 	const (
 		early    = "the page ends before its last value"
-		tooLong  = "a page's levels are longer than the page"
+		tooLong  = "a page's repetition or definition levels extend past the end of the page"
 		mismatch = "a nested column has inconsistent repetition or definition levels"
 	)
 	number := func(name string, rep meta.Repetition) meta.Element { return value(name, rep, meta.Int32, meta.None) }
@@ -161,8 +161,8 @@ func TestLevelsOfPages(t *testing.T) {
 	}
 }
 
-// TestDamageInSkippedRows requests a single row and checks that damage is reported for every page
-// that is decompressed on the way to that row.
+// TestDamageInSkippedRows requests a single row. It checks that damage is reported in any page that
+// has to be decompressed to reach that row.
 func TestDamageInSkippedRows(t *testing.T) {
 	const rows, half = 64, 32
 	keys := make([]int32, rows)

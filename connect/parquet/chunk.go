@@ -45,7 +45,7 @@ type chunk struct {
 	pickedMask []uint8
 
 	expansion *scan.Expansion
-	pageBytes int64 // bytes charged to expansion for the current data page
+	pageBytes int64 // bytes that the current data page has counted against the expansion limit
 }
 
 func newChunk(l *leaf, mem memory.Allocator, c *meta.Chunk, win chunkWindow, expansion *scan.Expansion) *chunk {
@@ -145,7 +145,7 @@ func (c *chunk) checkHeader(n int) error {
 			p.Compressed, p.Uncompressed)
 	case p.Type == meta.DataPageV2 && (p.DefBytes < 0 || p.RepBytes < 0 ||
 		int64(p.DefBytes)+int64(p.RepBytes) > int64(min(p.Compressed, p.Uncompressed))):
-		return errors.New("a page's levels are longer than the page")
+		return errors.New("a page's repetition or definition levels extend past the end of the page")
 	}
 	return nil
 }
@@ -176,7 +176,7 @@ func (c *chunk) payload() ([]byte, error) {
 	return b, err
 }
 
-// space returns a buffer of n bytes to decompress into.
+// space returns a buffer of n bytes for decompressed data.
 func (c *chunk) space(n int, inColumnBuffer bool) ([]byte, *memory.Buffer) {
 	if inColumnBuffer {
 		buf := memory.NewResizableBuffer(c.mem)
@@ -263,7 +263,7 @@ func (c *chunk) levelsV1(data []byte, h *encoding.Hybrid, maxLevel uint8, enc me
 		return nil, connect.Unsupported("level encoding %d is not supported", enc)
 	}
 	if len(data) < 4 || int64(binary.LittleEndian.Uint32(data)) > int64(len(data)-4) {
-		return nil, errors.New("a page's levels are longer than the page")
+		return nil, errors.New("a page's repetition or definition levels extend past the end of the page")
 	}
 	n := 4 + int(binary.LittleEndian.Uint32(data))
 	return data[n:], h.Reset(data[4:n], width(maxLevel))

@@ -41,8 +41,8 @@ func (w *chunkWindow) release() {
 	w.own, w.data = nil, nil
 }
 
-// at returns the n bytes at off, which must be within the chunk. The result is valid until the next
-// call, and has at least encoding.Padding bytes of spare capacity.
+// at returns the n bytes at offset off, which must be within the chunk. The result is valid until
+// the next call, and has at least encoding.Padding bytes of spare capacity.
 func (w *chunkWindow) at(off int64, n int) ([]byte, error) {
 	if off < 0 || n < 0 || off > w.end || int64(n) > w.end-off {
 		return nil, errors.New("a page extends past the end of its column chunk")

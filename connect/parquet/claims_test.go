@@ -31,7 +31,7 @@ func claiming(rows int64, columns, bytes int) []byte {
 }
 
 // TestClaimedRows checks that a footer's row count is rejected if that many rows cannot fit in a
-// column's bytes. A plausible row count must be returned without reading the data.
+// column's bytes. If the row count is plausible, it must be returned without reading the data.
 func TestClaimedRows(t *testing.T) {
 	for _, tc := range []struct {
 		rows           int64

@@ -29,8 +29,8 @@ type columnReader interface {
 	// rows. The mask holds a 1 for each non-NULL row, or is nil if there are no NULLs. The row
 	// number in a *valueError is relative to the first appended row.
 	read(rows int, mask []uint8, valid int) error
-	// readPicked is like read, but takes the non-NULL values from a selection of the next values.
-	// The selection is not empty.
+	// readPicked is like the read method, but takes the non-NULL values from a selected subset of
+	// the upcoming values. The subset must not be empty.
 	readPicked(rows int, mask []uint8, picks *encoding.Picks) error
 	// skip discards the given number of non-NULL values.
 	skip(valid int) error
@@ -128,7 +128,7 @@ func (v *validity) release() {
 // spreadValues moves the values that are packed at the front of vals to the positions that are set
 // in the mask. The other positions keep arbitrary values.
 func spreadValues[T any](vals []T, mask []uint8, valid int) {
-	// Copying a value for NULLs too avoids an unpredictable branch.
+	// Copy a value for NULL rows too, which avoids an unpredictable branch.
 	i, j := len(mask)-1, valid-1
 	for ; i > j && j >= 7; i -= 8 {
 		m, to, from := (*[8]uint8)(mask[i-7:]), (*[8]T)(vals[i-7:]), (*[8]T)(vals[j-7:])
@@ -196,7 +196,8 @@ func (c *boolColumn) readPicked(rows int, mask []uint8, picks *encoding.Picks) e
 	return nil
 }
 
-// addValues appends a row for each element of vals, at whose front the non-NULL values are packed.
+// addValues appends a row for each element of vals. The non-NULL values are packed at the front of
+// vals.
 func (c *boolColumn) addValues(vals, mask []uint8, valid int) {
 	rows := len(vals)
 	if valid < rows {

@@ -19,7 +19,7 @@ import (
 type fixedColumn[T encoding.Fixed, R vec.FixedWidth] struct {
 	validity
 	typ      types.Type
-	convert  func(T) (R, bool) // nil if R and T have the same representation, or if the widen field is set
+	convert  func(T) (R, bool) // nil if R and T have the same representation, or if the field named widen is set
 	widen    func([]R, []T)    // bulk conversion that cannot fail; may be nil
 	src      encoding.Numbers[T]
 	buf      *memory.Buffer
@@ -76,11 +76,11 @@ func (c *fixedColumn[T, R]) dictionary(p *page) error {
 }
 
 // maxConvertedDictionary is the size in bytes up to which a dictionary is converted in advance. A
-// larger one is better left in its stored form, which may take less room in the CPU cache.
+// larger dictionary is left in its stored form, which may take less space in the CPU cache.
 const maxConvertedDictionary = 64 << 10
 
 // convertDictionary converts each dictionary value once instead of once per row. It gives up if a
-// value is out of range, because that is an error only if a row has the value.
+// value is out of range, because such a value is an error only if some row uses it.
 func (c *fixedColumn[T, R]) convertDictionary() {
 	var r R
 	stored := c.src.DictionaryValues()
@@ -118,7 +118,8 @@ func (c *fixedColumn[T, R]) readPicked(rows int, mask []uint8, picks *encoding.P
 	return c.appendRows(rows, mask, len(picks.At), picks)
 }
 
-// appendRows implements read if picks is nil, and readPicked otherwise.
+// appendRows implements the read method if the picks argument is nil, and the readPicked method
+// otherwise.
 func (c *fixedColumn[T, R]) appendRows(rows int, mask []uint8, valid int, picks *encoding.Picks) error {
 	var r R
 	if c.buf == nil {
@@ -138,7 +139,7 @@ func (c *fixedColumn[T, R]) appendRows(rows int, mask []uint8, valid int, picks 
 	return nil
 }
 
-// readValues reads non-NULL values. The mask only serves to locate errors.
+// readValues reads non-NULL values. The mask is used only to find the row number for an error.
 func (c *fixedColumn[T, R]) readValues(vals []R, mask []uint8, picks *encoding.Picks) error {
 	switch codes := c.src.DictionaryCodes(); {
 	case c.isUnconverted():

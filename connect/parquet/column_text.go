@@ -28,7 +28,7 @@ type textColumn struct {
 
 	chunkValues int64 // number of values in the chunk
 
-	// The dictionary is held both as an array and as views into buffer 0.
+	// The dictionary is stored twice: as an array, and as views into buffer 0.
 	dict      arrow.Array
 	dictViews []recast.View
 	dictBuf   *memory.Buffer
@@ -171,7 +171,8 @@ func (c *textColumn) readPicked(rows int, mask []uint8, picks *encoding.Picks) e
 	return c.appendRows(rows, mask, len(picks.At), picks)
 }
 
-// appendRows implements read if picks is nil, and readPicked otherwise.
+// appendRows implements the read method if the picks argument is nil, and the readPicked method
+// otherwise.
 func (c *textColumn) appendRows(rows int, mask []uint8, valid int, picks *encoding.Picks) error {
 	if rows == 0 {
 		return nil // do not choose a layout until there are rows
@@ -207,9 +208,10 @@ func (c *textColumn) appendRows(rows int, mask []uint8, valid int, picks *encodi
 	return nil
 }
 
-// A dictionary that is too large for a single batch stays encoded if it has at most
-// maxSharedDictionary times as many values as a batch has rows, and if the chunk has at least
-// minUsesPerValue rows for each value. Functions cache their results for such a dictionary.
+// These constants determine when a dictionary that is too large for a single batch stays encoded.
+// It must have at most maxSharedDictionary times as many values as a batch has rows, and the chunk
+// must have at least minUsesPerValue rows for each value. Query functions cache their results for
+// such a dictionary.
 const (
 	maxSharedDictionary = 4
 	minUsesPerValue     = 4
@@ -221,7 +223,7 @@ func (c *textColumn) isWorthCoding(rows int) bool {
 	return n*recast.DictShare <= rows || n <= maxSharedDictionary*rows && int64(n)*minUsesPerValue <= c.chunkValues
 }
 
-// clearNulls zeroes the elements of NULL rows, in which spreadValues leaves stale values.
+// clearNulls zeroes the elements of NULL rows, because spreadValues leaves stale values in them.
 func (c *textColumn) clearNulls(rows int, mask []uint8, valid int) {
 	if valid == rows || valid == 0 {
 		return

@@ -21,7 +21,7 @@ type dictionary struct {
 	nums   []uint64
 	table  []int32 // code plus 1; 0 marks a free slot
 	count  int
-	closed bool // some finished pages refer to the dictionary
+	closed bool // set if any finished page refers to the dictionary
 }
 
 func newDictionary() *dictionary { return &dictionary{table: make([]int32, 1<<8)} }

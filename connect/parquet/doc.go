@@ -3,9 +3,9 @@
 // Pages are decoded directly into the engine's layouts. Strings are never copied: they are either
 // views into the decompressed page or codes into the chunk's dictionary. A reader holds one page
 // per column rather than a whole row group. Row groups that cannot satisfy Scan.Where are skipped
-// based on their statistics, and pages based on their dictionary. If few rows of a batch satisfy
-// the conditions, the other rows are omitted, and their values in the remaining columns are not
-// decoded.
+// based on their statistics, and pages are skipped based on their dictionary. If few rows of a
+// batch satisfy the conditions, the other rows are omitted, and their values in the remaining
+// columns are not decoded.
 //
 // Every size that a file declares is validated before memory is allocated. Damage is reported as an
 // error, and is always detected if the file has checksums.

@@ -10,10 +10,10 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// A dictionaryFilter skips the dictionary-encoded pages of a chunk whose dictionary lacks the value
-// that a condition requires. This helps with identifiers, whose minimum and maximum exclude
-// nothing. Each page is checked for its encoding, because writers fall back to another one if the
-// dictionary grows too large.
+// A dictionaryFilter skips the dictionary-encoded pages of a chunk if the chunk's dictionary lacks
+// the value that a condition requires. This helps with columns of identifiers, for which min/max
+// statistics exclude nothing. The encoding of each page is checked, because writers fall back to
+// another encoding if the dictionary grows too large.
 type dictionaryFilter struct {
 	column    storedColumn
 	condition connect.Condition
@@ -21,7 +21,8 @@ type dictionaryFilter struct {
 }
 
 // newDictionaryFilter returns the filter for the first column that is read, or nil if that column
-// is not compared with a constant. A later column may not need to be read at all.
+// is not compared with a constant. Later columns get no filter, because they may not need to be
+// read at all.
 func (gr *groupReader) newDictionaryFilter() *dictionaryFilter {
 	if len(gr.filter) == 0 {
 		return nil
@@ -36,8 +37,8 @@ func (gr *groupReader) newDictionaryFilter() *dictionaryFilter {
 	return nil
 }
 
-// skipExcludedPage skips the rows of the next page if its dictionary shows that none of them can
-// match. It reports whether it has skipped any.
+// skipExcludedPage skips the rows of the next page if the dictionary shows that none of them can
+// match. It reports whether it skipped any rows.
 func (gr *groupReader) skipExcludedPage() (bool, error) {
 	f, first := gr.dictionary, gr.g.first+gr.g.Rows-gr.left
 	if f == nil {
@@ -57,7 +58,7 @@ func (gr *groupReader) skipExcludedPage() (bool, error) {
 	}
 	rows := ch.pageLeft
 	if slices.ContainsFunc(gr.cols, func(c storedColumn) bool { return !c.leafOnly() }) {
-		rows = min(rows, gr.rows) // skipping a nested column buffers its levels
+		rows = min(rows, gr.rows) // limit the rows, because skipping a nested column buffers its levels
 	}
 	for _, c := range gr.cols {
 		if err := c.skip(rows); err != nil {
@@ -68,7 +69,8 @@ func (gr *groupReader) skipExcludedPage() (bool, error) {
 	return true, nil
 }
 
-// dictionaryLacks reports whether a column has a dictionary, none of whose values satisfy c.
+// dictionaryLacks reports whether a column has a dictionary in which no value satisfies condition
+// c.
 func dictionaryLacks(col columnReader, c connect.Condition) bool {
 	withDictionary, ok := col.(interface{ dictionaryArray() arrow.Array })
 	if !ok {
@@ -85,7 +87,8 @@ func dictionaryLacks(col columnReader, c connect.Condition) bool {
 	return !slices.Contains(matches, true)
 }
 
-// dictionaryArray returns the chunk's dictionary, which the caller releases, or nil if it has none.
+// dictionaryArray returns the chunk's dictionary, or nil if the chunk has none. The caller must
+// release the result.
 func (c *textColumn) dictionaryArray() arrow.Array {
 	if c.dict != nil {
 		c.dict.Retain()

@@ -13,13 +13,15 @@ import (
 	"github.com/rainsql/rainsql/expr/vec/simd"
 )
 
-// minOmittedShare sets how selective the conditions must be. Rows are omitted only if at most
-// 1/minOmittedShare of them remain. Otherwise, picking the values costs more than decoding all.
+// minOmittedShare sets how selective the conditions must be. Rows are omitted only if at most a
+// fraction 1/minOmittedShare of them remain. With more rows, picking individual values costs more
+// than decoding all of them.
 const minOmittedShare = 3
 
-// readFilter reads the columns that have conditions into arrs. Once the conditions are selective,
-// each further column is read only for the rows that remain. It returns the rows that the arrays
-// hold, or nil for all rows. It suspends filtering if filtering rarely saves work.
+// readFilter reads the columns that have conditions, and stores them in arrs. Once the conditions
+// have excluded enough rows, each further column is read only for the remaining rows. The result
+// lists the rows that the arrays hold, or is nil if they hold all rows. Filtering is suspended if
+// it rarely saves work.
 func (gr *groupReader) readFilter(arrs []arrow.Array, n int, first int64) (rows []int32, err error) {
 	sifted := &gr.r.src.sifted
 	if len(gr.filter) == 0 || !sifted.isWorthwhile() {
@@ -41,7 +43,7 @@ func (gr *groupReader) readFilter(arrs []arrow.Array, n int, first int64) (rows 
 	for _, at := range gr.filter {
 		col := gr.cols[at]
 		if unread == 1 && rows == nil {
-			break // a condition on the last column would save no decoding
+			break // applying a condition to the last column would not save any decoding
 		}
 		if !slices.ContainsFunc(where, func(c connect.Condition) bool { return c.Index == col.index }) {
 			continue
@@ -86,8 +88,8 @@ func withoutImpliedBounds(where []connect.Condition) []connect.Condition {
 	})
 }
 
-// omitRows reduces the arrays, which hold the given rows, to the kept positions. It returns the
-// rows that they hold afterward.
+// omitRows filters the arrays so that only the kept positions remain. It takes the list of rows
+// that the arrays hold, and returns the updated list.
 func (gr *groupReader) omitRows(arrs []arrow.Array, rows, kept []int32) (_ []int32, err error) {
 	for i, a := range arrs {
 		if a == nil {
@@ -105,7 +107,8 @@ func (gr *groupReader) omitRows(arrs []arrow.Array, rows, kept []int32) (_ []int
 	return kept, nil
 }
 
-// keptRows returns the indexes of the true elements, or nil if there are more than limit.
+// keptRows returns the indexes of the true elements, or nil if their number exceeds the given
+// limit.
 func keptRows(keep []bool, limit int) []int32 {
 	mask := bytesOfBools(keep)
 	whole, n := len(mask)&^63, 0
@@ -136,8 +139,8 @@ func keptRows(keep []bool, limit int) []int32 {
 	return rows
 }
 
-// applyContains is like applyCondition for a substring search in views, which it runs over whole
-// pages. It returns false for any other condition or layout.
+// applyContains is like applyCondition, but handles only substring searches in string views. It
+// runs the search over whole pages. It returns false for any other condition or layout.
 func applyContains(a arrow.Array, c connect.Condition, keep []bool) bool {
 	sought, isText := c.Value.(string)
 	if c.Op != connect.Contains || !isText || a.DataType().ID() != arrow.STRING_VIEW {

@@ -23,8 +23,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestSelectedRowsOfOthers reads random subsets of the rows of files that other tools wrote, which
-// cover all encodings.
+// TestSelectedRowsOfOthers reads random subsets of rows from files that other tools wrote.
+// Together, the files cover all encodings.
 func TestSelectedRowsOfOthers(t *testing.T) {
 	w, rng := readWanted(t), rand.New(rand.NewPCG(1, 2))
 	for name, table := range w.Files {
@@ -78,8 +78,8 @@ func checkRandomRows(t *testing.T, rng *rand.Rand, gr *groupReader, name string,
 	}
 }
 
-// TestOmittedRows checks that rows keep their numbers, also in errors, when two conditions omit
-// the rows around them.
+// TestOmittedRows uses two conditions to omit rows. It checks that the remaining rows keep their
+// original row numbers, including in error messages.
 func TestOmittedRows(t *testing.T) {
 	const rows, invalid = 1000, 613
 	mem := checked(t)
@@ -129,8 +129,8 @@ func TestOmittedRows(t *testing.T) {
 	}
 }
 
-// TestPlainValuesUTF8 includes characters that are split between values, and length prefixes that
-// look like continuation bytes.
+// TestPlainValuesUTF8 tests UTF-8 validation of plain-encoded values. The cases include characters
+// that are split between two values, and length prefixes that look like continuation bytes.
 func TestPlainValuesUTF8(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	ends := []string{"", "", "", "", "", "", "", "", "", "é", "é", "\xc3", "\xa9"}

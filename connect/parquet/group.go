@@ -125,8 +125,8 @@ func (gr *groupReader) prefetch(chunks map[*leaf]*chunk) error {
 	return prefetch(ws, starts)
 }
 
-// batch reads the next batch, from which it may omit rows that fail the conditions. It returns nil
-// if no row remains.
+// batch reads the next batch. It may omit rows that fail the conditions, and returns nil if no row
+// remains.
 func (gr *groupReader) batch() (*connect.Batch, error) {
 	if len(gr.cols) == 0 {
 		return gr.count(), nil
@@ -178,8 +178,8 @@ func (gr *groupReader) count() *connect.Batch {
 	return gr.r.finish(nil, first, n, nil)
 }
 
-// read consumes the next n rows of a column. It returns those that are listed, or all of them if
-// the list is nil.
+// read consumes the next n rows of a column. It returns only the rows in the given list, or all
+// rows if the list is nil.
 func (gr *groupReader) read(c storedColumn, n int, rows []int32, first int64) (arrow.Array, error) {
 	mem := gr.r.scan.Alloc
 	var a arrow.Array
@@ -239,8 +239,8 @@ func (c storedColumn) skip(n int) error {
 	return nil
 }
 
-// locateError adds the column and the row to an error. If rows is not nil, the row number in a
-// *valueError is an index into it.
+// locateError adds the column and the row to an error. If the rows argument is not nil, the row
+// number in a *valueError is an index into that slice.
 func (gr *groupReader) locateError(c storedColumn, err error, first int64, rows []int32) error {
 	if err == nil {
 		return nil

@@ -17,8 +17,8 @@ import (
 type leafReading struct {
 	typ    types.Type
 	column func(memory.Allocator) columnReader
-	// finish converts an array from the leaf's column reader to the final type, typ. It takes
-	// ownership of its input. The field is nil if no conversion is needed.
+	// finish converts an array from the leaf's column reader to the final type, which is given by
+	// the typ field. It takes ownership of its input. The field is nil if no conversion is needed.
 	finish func(memory.Allocator, arrow.Array) (arrow.Array, error)
 }
 
@@ -164,8 +164,8 @@ func decimalOf(e meta.Element) (types.Type, error) {
 	return types.DecimalOf(int(e.Precision), int(e.Scale)), nil
 }
 
-// releasingInput wraps a function that only borrows its array, and returns a finish function that
-// also releases the array.
+// releasingInput takes a function that only borrows its array. It returns a function for
+// leafReading.finish that also releases the array.
 func releasingInput(
 	f func(memory.Allocator, arrow.Array) (arrow.Array, error),
 ) func(memory.Allocator, arrow.Array) (arrow.Array, error) {

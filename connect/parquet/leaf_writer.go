@@ -43,7 +43,7 @@ type leafWriter struct {
 	hasCodes     bool
 	hasPlain     bool
 	bounds       valueBounds
-	poor         bool // dictionary encoding was not worthwhile in an earlier row group
+	poor         bool // set if dictionary encoding was not worthwhile in an earlier row group
 }
 
 func newLeafWriter(t types.Type, e meta.Element, path []string, def, rep uint8) *leafWriter {

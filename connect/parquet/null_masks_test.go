@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestNullMasks follows definition levels from their encoded form to the validity bitmap and the
-// positions of the values, for any share of NULLs and any alignment.
+// TestNullMasks decodes definition levels and checks the resulting validity bitmap and value
+// positions. It tries various proportions of NULLs and various alignments.
 func TestNullMasks(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 6))
 	for range 3000 {

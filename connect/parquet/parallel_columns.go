@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// minParallelRows is the minimum number of rows per column for which a goroutine is worthwhile. It
-// is also the step size when columns are encoded in parallel.
+// minParallelRows is the minimum number of rows that justifies starting a goroutine for a column.
+// It is also the step size when columns are encoded in parallel.
 const minParallelRows = 8 * rowsPerStep
 
 // rowsBeforeCheck returns the number of rows to append between checks of the row group limits.

@@ -115,8 +115,8 @@ func (s *Source) bounds(l *leaf, c connect.Condition, st meta.Statistics) (below
 }
 
 // reportsNaN reports whether the tool that wrote the file reveals NaNs, either by omitting the
-// bounds or by using NaN as a bound. Other writers ignore NaNs when computing bounds. That includes
-// the versions of parquet-mr that record a NaN count.
+// bounds or by using NaN as a bound. Other writers ignore NaNs when computing bounds. Even the
+// versions of parquet-mr that record a NaN count ignore them.
 func (s *Source) reportsNaN() bool {
 	minor := 0
 	if n, _ := fmt.Sscanf(s.createdBy, "parquet-mr version 1.%d.", &minor); n == 1 {

@@ -14,7 +14,8 @@ import (
 
 // TestPruningAtBounds uses constants that are equal or adjacent to the minimum and maximum of each
 // row group. Each group contains every integer within its bounds, or a single value, or only NULLs.
-// A group must therefore be skipped if and only if it has no matching row.
+// Its statistics are therefore exact, and a group must be skipped if and only if it has no matching
+// row.
 func TestPruningAtBounds(t *testing.T) {
 	const groups, each = 6, 50
 	mem := checked(t)

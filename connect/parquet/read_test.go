@@ -172,8 +172,8 @@ func TestCancelledRead(t *testing.T) {
 	}
 }
 
-// TestSplitOfAnotherFile checks that a split is rejected if it starts at a row group but does not
-// end at a row group boundary.
+// TestSplitOfAnotherFile checks that a split is rejected if it starts at a row group boundary but
+// does not end at one.
 func TestSplitOfAnotherFile(t *testing.T) {
 	src := open(t, smallFileWith(true, func(*smallFile) {}), connect.Options{})
 	splits, err := src.Splits(0)

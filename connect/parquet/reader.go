@@ -30,7 +30,7 @@ type reader struct {
 	done  bool
 
 	expansion *scan.Expansion
-	names     arrow.Array // the last result of fileNames, or nil
+	names     arrow.Array // the cached result of the fileNames method, or nil
 }
 
 func newReader(ctx context.Context, s *Source, from, to int, sc connect.Scan) (*reader, error) {
@@ -141,8 +141,8 @@ func (r *reader) closeGroup() {
 }
 
 // finish assembles a batch of the requested columns and takes ownership of the stored arrays. The
-// batch has the listed rows, or all if the list is nil, of the n rows that start at the given
-// 0-based row number in the file.
+// batch covers n rows, starting at the given 0-based row number in the file. Of those rows, it
+// contains only the ones in the given list, or all of them if the list is nil.
 func (r *reader) finish(stored []arrow.Array, first int64, n int, kept []int32) *connect.Batch {
 	defer vec.ReleaseAll(stored)
 	rows := n
@@ -176,7 +176,7 @@ func (r *reader) finish(stored []arrow.Array, first int64, n int, kept []int32) 
 	return b
 }
 
-// rowAt returns element i of a list of rows, where nil means all rows.
+// rowAt returns element i of a list of rows. A nil list means all rows.
 func rowAt(rows []int32, i int) int64 {
 	if uint(i) < uint(len(rows)) {
 		return int64(rows[i])
@@ -210,7 +210,7 @@ func (r *reader) Close() error {
 	r.closeGroup()
 	r.dropFileNames()
 	if !r.done && r.src.readers.Add(-1) == 0 {
-		r.src.pools.Trim() // a source may stay open for a long time in a multi-file scan
+		r.src.pools.Trim() // free pooled memory, since a source may stay open for a long time in a multi-file scan
 	}
 	r.done = true
 	return nil
@@ -221,7 +221,7 @@ type origin struct {
 	display string
 	first   int64
 	rows    int
-	kept    []int32 // the rows of the batch, counted from the first; nil if none was omitted
+	kept    []int32 // the batch's rows, relative to its first row number; nil if no rows were omitted
 }
 
 // Locate returns the file name and the 1-based row number of a row of the batch.

@@ -37,10 +37,10 @@ func (c *chunk) readRows(n int) error {
 	return nil
 }
 
-// readSelected consumes the next n rows and reads those that are listed, in ascending order. The
-// row number in a *valueError is an index into that list.
+// readSelected consumes the next n rows and reads only the rows in the given list, which must be in
+// ascending order. The row number in a *valueError is an index into that list.
 func (c *chunk) readSelected(n int, rows []int32) error {
-	at := 0 // the next row of the chunk, counted from the first of the n rows
+	at := 0 // the next row of the chunk, relative to the first of the n rows
 	for done := 0; done < len(rows); {
 		c.deferred += int(rows[done]) - at
 		at = int(rows[done])
@@ -65,8 +65,8 @@ func (c *chunk) readSelected(n int, rows []int32) error {
 	return nil
 }
 
-// readFromPage consumes k rows of the current page, the first of which has the given number, and
-// reads those that are listed.
+// readFromPage consumes k rows of the current page, starting at the given row number. It reads only
+// the rows in the given list.
 func (c *chunk) readFromPage(k int, rows []int32, first int32) error {
 	mask, valid, err := c.rowsWithValue(k)
 	if err != nil {
@@ -81,7 +81,7 @@ func (c *chunk) readFromPage(k int, rows []int32, first int32) error {
 		return c.col.readPicked(len(rows), nil, &c.picks)
 	}
 	c.pickedMask = vec.Scratch(c.pickedMask, len(rows))
-	found, counted, before := 0, 0, 0 // before is the number of values in mask[:counted]
+	found, counted, before := 0, 0, 0 // the variable named before is the number of values in mask[:counted]
 	for i, row := range rows {
 		at := int(row - first)
 		for ; counted+8 <= at; counted += 8 {
@@ -100,7 +100,7 @@ func (c *chunk) readFromPage(k int, rows []int32, first int32) error {
 	return c.col.read(len(rows), c.pickedMask, 0)
 }
 
-// skipDeferred skips the rows whose skipping was deferred.
+// skipDeferred performs the skips that were deferred.
 func (c *chunk) skipDeferred() error {
 	n := c.deferred
 	c.deferred = 0

@@ -31,8 +31,8 @@ type leaf struct {
 	index          int // index among all leaves
 	elem           meta.Element
 	maxDef, maxRep uint8
-	slotDef        uint8 // minimum definition level at which the leaf has a slot, holding a value or a NULL
-	nested         bool  // inside a LIST or STRUCT
+	slotDef        uint8 // minimum definition level at which the leaf has a slot, which holds a value or a NULL
+	nested         bool  // set if the leaf is inside a LIST or STRUCT
 	leafReading
 }
 
@@ -182,8 +182,8 @@ func (t *schemaReader) group(e meta.Element, at parentLevels) (*node, error) {
 	return n, nil
 }
 
-// list reads a group that is annotated as LIST or MAP. Its single repeated field either wraps the
-// element or is the element.
+// list reads a group that is annotated as LIST or MAP. The group has a single repeated field, which
+// is either the element itself or a wrapper around the element.
 func (t *schemaReader) list(e meta.Element, at parentLevels) (*node, error) {
 	if e.Children != 1 || t.next >= len(t.elems) || t.elems[t.next].Repetition != meta.Repeated {
 		return t.group(e, at)
@@ -210,7 +210,7 @@ func (t *schemaReader) list(e meta.Element, at parentLevels) (*node, error) {
 }
 
 // isListWrapper reports whether the repeated group of a LIST only wraps the element. This is the
-// standard layout, used by all but old writers.
+// standard layout, which all writers except old ones use.
 func (t *schemaReader) isListWrapper(rep, list meta.Element) bool {
 	if rep.IsLeaf || rep.Children != 1 || t.next >= len(t.elems) {
 		return false

@@ -49,7 +49,9 @@ type fileLayout struct {
 // filterPayoff tracks, across all readers, whether evaluating conditions before reading the other
 // columns has recently saved work.
 type filterPayoff struct {
-	misses atomic.Int64 // +1 per attempt that saved nothing, -8 per attempt that saved a batch
+	// increases by 1 for each attempt that saved nothing; decreases by 8 for each that saved a
+	// batch
+	misses atomic.Int64
 	left   atomic.Int64 // batches read while filtering was suspended
 }
 
@@ -87,8 +89,9 @@ func (s *Source) Close() error {
 	return s.in.Close()
 }
 
-// Planning and scanning read the metadata of each column chunk several times. It stays decoded
-// unless the file has so few row groups that this saves little, and up to a size of about 1 MB.
+// Planning and scanning read the metadata of each column chunk several times, so the decoded
+// metadata is cached, up to a size of about 1 MB. It is not cached if the file has so few row
+// groups that caching would save little.
 const (
 	minDecodedGroups = 8
 	maxDecodedChunks = 4096
@@ -258,8 +261,8 @@ func (s *Source) findGroups(split connect.Split) (from, to int) {
 	if from < 0 {
 		return 0, 0
 	}
-	// The row groups of a split have ascending offsets. A group that appears later in the footer
-	// may be stored between them, but belongs to another split.
+	// The row groups of a split have ascending offsets. Another group may be stored between them in
+	// the file. If it appears later in the footer, it belongs to another split.
 	to, reached, end := from, split.Offset, split.Offset+split.Length
 	for to < len(s.groups) && s.groups[to].offset >= reached && s.groups[to].offset+s.groups[to].length <= end {
 		reached = s.groups[to].offset + s.groups[to].length

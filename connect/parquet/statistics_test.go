@@ -210,7 +210,7 @@ func TestAllNullOfSomeGroups(t *testing.T) {
 }
 
 // TestUnusableStatistics uses columns whose footer bounds do not apply to the values that a query
-// sees. They must neither yield a range nor prune any rows.
+// sees. Such bounds must neither yield a range nor prune any rows.
 func TestUnusableStatistics(t *testing.T) {
 	seven, eight := []byte(plainInt32s(7)), []byte(plainInt32s(8))
 	bounds, flat := meta.Statistics{Min: seven, Max: eight}, pageV1(2, meta.Plain, plainInt32s(7, 8))

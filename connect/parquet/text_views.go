@@ -152,8 +152,8 @@ func extentOf(data []byte, spans []encoding.Span) []byte {
 }
 
 // arePlainValuesUTF8 reports whether consecutive plain-encoded values are all valid UTF-8. A length
-// prefix that consists of ASCII bytes can neither complete nor continue a character, so the values
-// around such prefixes are validated together.
+// prefix that consists of ASCII bytes cannot be mistaken for part of a multibyte character. Values
+// that are separated by such prefixes can therefore be validated in a single pass.
 func arePlainValuesUTF8(data []byte, spans []encoding.Span, width int) bool {
 	for len(spans) > 0 {
 		n := 1
@@ -168,8 +168,9 @@ func arePlainValuesUTF8(data []byte, spans []encoding.Span, width int) bool {
 	return true
 }
 
-// inlineMasks selects, for each length, the bytes that a view holds of the first 4 and the next 8
-// bytes of a value. The last entry is for values that are not stored inline.
+// inlineMasks holds two masks for each length. They select the bytes that a view stores from the
+// first 4 bytes of a value and from the next 8 bytes. The last entry is for values that are not
+// stored inline.
 var inlineMasks = [recast.InlineMax + 2][2]uint64{
 	{0, 0}, {1<<8 - 1, 0}, {1<<16 - 1, 0}, {1<<24 - 1, 0}, {1<<32 - 1, 0},
 	{1<<32 - 1, 1<<8 - 1}, {1<<32 - 1, 1<<16 - 1}, {1<<32 - 1, 1<<24 - 1}, {1<<32 - 1, 1<<32 - 1},
@@ -177,8 +178,9 @@ var inlineMasks = [recast.InlineMax + 2][2]uint64{
 	{1<<32 - 1, 0},
 }
 
-// setViews writes a view for each span of data, which starts at the given offset of buffer buf. It
-// does not branch on the lengths, because short and long values often alternate at random.
+// setViews writes a view for each span of the data. The data starts at the given offset in buffer
+// buf. The function does not branch on the lengths, because short and long values often alternate
+// at random.
 func setViews(dst []recast.View, data []byte, spans []encoding.Span, buf, base int32) {
 	words := unsafe.Slice((*[2]uint64)(unsafe.Pointer(unsafe.SliceData(dst))), len(dst))[:len(spans)]
 	for i, s := range spans {

@@ -15,7 +15,7 @@ const maxBound = 256
 // valueBounds tracks the minimum and maximum values of a chunk.
 type valueBounds struct {
 	any    bool
-	nan    bool // a NaN was seen, so the bounds are omitted; readers disagree about NaN
+	nan    bool // set if a NaN was seen; the bounds are then omitted, since readers disagree about NaN
 	lo, hi int64
 	flo    float64
 	fhi    float64

@@ -27,7 +27,7 @@ type smallFile struct {
 
 func (f *smallFile) chunk() *meta.Chunk { return &f.group.Chunks[0] }
 
-// smallFileWith applies the change callback to a small file and returns the encoded result. If
+// smallFileWith applies the given callback to a small file and returns the encoded result. If
 // ofFooter is set, the change affects the footer. Otherwise, it affects the data before the footer.
 func smallFileWith(ofFooter bool, change func(f *smallFile)) []byte {
 	f := &smallFile{

@@ -27,9 +27,9 @@ type Sink struct {
 	order []connect.Sink // in the order they were opened
 }
 
-// New returns a sink for a path that CheckPath accepts. The open callback creates the sink for one
-// file. The written rows replace the contents of all existing files of the output, so an existing
-// file that receives no rows is rewritten as empty.
+// New returns a sink for a path that CheckPath accepts. The callback named open creates the sink
+// for one file. The written rows replace the contents of all existing files of the output, so an
+// existing file that receives no rows is rewritten as empty.
 func New(
 	path string, columns []string, schema types.Schema, existing []string, open func(path string) (connect.Sink, error),
 ) (*Sink, error) {

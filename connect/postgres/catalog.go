@@ -20,8 +20,9 @@ type table struct {
 
 func (t *table) sql() string { return quoteName(t.schema) + "." + quoteName(t.name) }
 
-// lookUpTable returns the table that the URL names, or nil. The name follows the rules of SQL, but
-// quotes are optional for a name with uppercase letters or hyphens.
+// lookUpTable returns the table that the URL names, or nil if it does not exist. The name follows
+// SQL's identifier rules, except that a name with uppercase letters or hyphens does not have to be
+// quoted.
 func (tx *transaction) lookUpTable(ctx context.Context) (*table, error) {
 	const sql = `SELECT c.oid, n.nspname, c.relname FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 		WHERE c.oid = coalesce(to_regclass($1), to_regclass($2))`
@@ -33,7 +34,8 @@ func (tx *transaction) lookUpTable(ctx context.Context) (*table, error) {
 	return &table{row[0], row[1], row[2]}, nil
 }
 
-// tableNames returns the table's name in SQL, with its case preserved and in lowercase.
+// tableNames returns two SQL forms of the table's name: one with its case preserved, and one in
+// lowercase.
 func (s *settings) tableNames() (written, folded string) {
 	if strings.Contains(s.table, `"`) {
 		return s.table, s.table
@@ -76,14 +78,15 @@ func parseNames(array string) (names []string) {
 // A column describes a column of a table or of a query's result. It is part of a plan.
 type column struct {
 	Name string
-	Type types.Type // the type that the column has unless the query declares another
+	Type types.Type // the column's default type, which applies unless the query declares another type
 	// OID is the PostgreSQL type of the column or, for a LIST, of its elements. A domain is
 	// replaced by its base type.
 	OID      uint32
 	Modifier int32
 }
 
-// The OIDs of the built-in types that are not simply read as text.
+// These are the OIDs of the built-in types that get special treatment. Other types are read as
+// text.
 const (
 	oidBool        = 16
 	oidBytea       = 17
@@ -120,8 +123,8 @@ func builtInType(oid uint32, modifier int32) (types.Type, bool) {
 	return t, ok
 }
 
-// unconstrainedScale is the scale for a numeric column that has no declared precision. It leaves
-// room for the product of two such values.
+// unconstrainedScale is the scale for a numeric column that has no declared precision. The scale is
+// small enough that two such values can be multiplied.
 const unconstrainedScale = 9
 
 func numericType(modifier int32) types.Type {
@@ -161,7 +164,8 @@ func (tx *transaction) describeColumns(ctx context.Context, sql string) ([]colum
 	return columns, nil
 }
 
-// resolveType sets the type of a column, looking through domains and one level of arrays.
+// resolveType sets the type of a column. It resolves domains to their base types and supports one
+// level of arrays.
 func (tx *transaction) resolveType(ctx context.Context, c *column) error {
 	const sql = `SELECT t.typbasetype, t.typtypmod, coalesce(e.oid, 0)
 		FROM pg_type t LEFT JOIN pg_type e ON e.typarray = t.oid AND e.typdelim = ',' WHERE t.oid = $1`

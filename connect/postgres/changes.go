@@ -7,10 +7,10 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// A split of changes holds the changed rows themselves. It consists of changesTag, the number of
-// columns as a varint, the column names, and the rows. A row is a byte that is 1 for a deletion and
-// 0 for an insertion, followed by one value for each column. A name or value is its length plus one
-// as a varint, followed by its bytes. NULL is the varint 0.
+// A split that carries changes contains the changed rows themselves. It consists of changesTag, the
+// number of columns as a varint, the column names, and the rows. A row is a byte that is 1 for a
+// deletion and 0 for an insertion, followed by one value for each column. A name or value is its
+// length plus one as a varint, followed by its bytes. NULL is the varint 0.
 
 const changesTag = 'C'
 
@@ -43,7 +43,8 @@ func appendValue(dst, value []byte) []byte {
 
 var errInvalidChanges = errkind.Internal.New("internal: invalid split of PostgreSQL changes")
 
-// decodeChanges calls a function with the named columns of each row in a split.
+// decodeChanges calls the given function for each row in a split, passing it the values of the
+// named columns.
 func decodeChanges(data []byte, names []string, visit func(values [][]byte, isDeleted bool) error) error {
 	count, n := binary.Uvarint(data[1:])
 	if n <= 0 || count > uint64(len(data)) {

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// FuzzChanges checks that a value survives a split, and that a damaged split does not panic.
+// FuzzChanges checks that a value survives being encoded in a split and decoded, and that decoding
+// a damaged split does not panic.
 func FuzzChanges(f *testing.F) {
 	f.Add([]byte("text"), []byte{1, 0, 3, 'a'})
 	f.Fuzz(func(t *testing.T, value, damage []byte) {
@@ -30,7 +31,7 @@ func FuzzChanges(f *testing.F) {
 	})
 }
 
-// FuzzValues checks that a builder either appends one row or none.
+// FuzzValues checks that a builder appends either exactly one row or no row for each value.
 func FuzzValues(f *testing.F) {
 	for _, seed := range []string{"1.50", "0044-03-15 12:00:00+00 BC", `{"1",NULL}`, `\x00`, "1 mon -01:00:00"} {
 		f.Add([]byte(seed))

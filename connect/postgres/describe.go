@@ -16,10 +16,10 @@ import (
 // sourceNote is the name of the custom option that holds the encoded sourceInfo.
 const sourceNote = "_source"
 
-// sourceInfo is what planning has found out about a source.
+// sourceInfo holds the information that planning has collected about a source.
 type sourceInfo struct {
 	Columns []column
-	IsUTF8  bool // the database can store any string
+	IsUTF8  bool // whether the database uses UTF-8 and can therefore store any string
 }
 
 func infoOf(o connect.Options) (info sourceInfo, _ error) {
@@ -42,8 +42,9 @@ func (c *postgresConnector) sourceSettings(path string, o connect.Options) (*set
 		return nil, err
 	case s.table == "" && queryOf(o) == "":
 		return nil, s.errorf("add /TABLE to the URL, or add (query = 'SELECT …')", "names no table")
-	case s.table != "" && queryOf(o) != "": // --allow-places may allow only that table
-		return nil, s.errorf("end the URL with the database", "the query option cannot be used with a table")
+	case s.table != "" && queryOf(o) != "": // reject the query, because --allow-places may allow only the named table
+		return nil, s.errorf("remove the table name from the URL",
+			"the query option cannot be used with a URL that names a table")
 	case parallel != "" && parallel != "true" && parallel != "false":
 		return nil, s.errorf("write true or false", "invalid value: parallel = %s", parallel)
 	}
@@ -52,7 +53,8 @@ func (c *postgresConnector) sourceSettings(path string, o connect.Options) (*set
 
 func queryOf(o connect.Options) string { return strings.TrimRight(o.Custom["query"], "; \t\r\n") }
 
-// subquery returns a query as an item of FROM. The newline ends any comment.
+// subquery wraps a query so that it can be used in a FROM clause. A newline is added to end any
+// trailing comment.
 func subquery(query string) string { return "(" + query + "\n) AS q" }
 
 // Describe implements connector.Connector.
@@ -124,7 +126,8 @@ func (c *postgresConnector) DescribeStream(
 ) (*connector.Table, error) {
 	if queryOf(o) != "" {
 		return nil, &connect.Error{
-			File: path, Msg: "a query cannot be followed", Hint: "follow its tables, and write the query in rainsql",
+			File: path, Msg: "FOLLOW cannot be used with the query option",
+			Hint: "use FOLLOW on each table instead, and run the query itself in rainsql",
 		}
 	}
 	t, err := c.Describe(ctx, path, o)
@@ -150,7 +153,7 @@ func (c *postgresConnector) DescribeStream(
 	return t, err
 }
 
-// changelogNote is the name of a custom option that is set if the table is followed.
+// changelogNote is the name of a custom option that is set if the table is read as a stream.
 const changelogNote = "_changelog"
 
 func isChangelog(o connect.Options) bool { return o.Custom[changelogNote] != "" }

@@ -50,9 +50,9 @@ func (tx *transaction) findFollowableTable(ctx context.Context) (*table, error) 
 
 // A tableVersion changes whenever a table changes in a way that replication does not report.
 type tableVersion struct {
-	Identity string // the table and its membership in the publication
+	Identity string // identifies the table and its membership in the publication
 	// Contents covers the definitions of the columns, the labels of their enum types, and the
-	// partitions. Changing one of them can change rows.
+	// partitions. A change to any of these can change the table's rows.
 	Contents string
 }
 
@@ -89,7 +89,8 @@ func (tx *transaction) checkFollowedTable(ctx context.Context, r connector.Follo
 		return nil, err
 	}
 	if generated != "" {
-		e := tx.settings.errorf("do not select it, or compute it in the query", "a generated column is not replicated")
+		e := tx.settings.errorf("omit the column, or compute its value in the query",
+			"PostgreSQL does not replicate generated columns")
 		e.Column = generated
 		return nil, e
 	}
@@ -103,7 +104,7 @@ func neededColumns(r connector.FollowRequest) []string {
 }
 
 // checkColumnTypes checks that the columns that a stream reads still exist, and that their values
-// still fit. Other columns may change freely.
+// still fit the stream's types. Other columns may change freely.
 func (tx *transaction) checkColumnTypes(ctx context.Context, t *table, r connector.FollowRequest) error {
 	columns, err := tx.describeColumns(ctx, "SELECT * FROM "+t.sql())
 	if err != nil {
@@ -129,9 +130,11 @@ func (tx *transaction) checkColumnTypes(ctx context.Context, t *table, r connect
 }
 
 // checkPublication checks that a publication includes all changes of a table. It returns a string
-// that changes if the table leaves the publication, or "" if the publication does not exist.
+// that changes if the table is removed from the publication, or "" if the publication does not
+// exist.
 func (tx *transaction) checkPublication(ctx context.Context, t *followedTable) (identity string, _ error) {
-	// Row filters and column lists were added in PostgreSQL 15. The JSON form works without them.
+	// Row filters and column lists were added in PostgreSQL 15. Reading the catalog as JSON also
+	// works on earlier versions, which lack those columns.
 	const sql = `SELECT concat($1::oid, ' ', p.oid, ' ', r.oid),
 			pubinsert AND pubupdate AND pubdelete AND pubtruncate AND EXISTS (SELECT FROM pg_publication_tables t
 				WHERE t.pubname = p.pubname AND schemaname = $3 AND tablename = $4)
@@ -142,15 +145,16 @@ func (tx *transaction) checkPublication(ctx context.Context, t *followedTable) (
 	case row == nil:
 		return "", err
 	case row[1] != "t":
-		return "", tx.settings.errorf("it must include the table without a row filter or a column list, publish "+
-			"all operations, and set publish_via_partition_root if the table is partitioned",
-			"publication %s does not publish all changes of the table", t.publication)
+		return "",
+			tx.settings.errorf("the publication must include the table without a row filter or a column list, publish "+
+				"all operations, and set publish_via_partition_root if the table is partitioned",
+				"publication %s does not publish all changes to the table", t.publication)
 	}
 	return row[0], nil
 }
 
-// createPublication creates the publication that all streams of a table share. It is not dropped
-// with a job, because other streams may be using it.
+// createPublication creates the publication that all streams of a table share. The publication is
+// not dropped when a job is dropped, because other streams may be using it.
 func (c *postgresConnector) createPublication(ctx context.Context, s *settings, t *followedTable) error {
 	sql := fmt.Sprintf("CREATE PUBLICATION %s FOR TABLE %s WITH (publish_via_partition_root = true)",
 		quoteName(t.publication), t.sql())
@@ -158,7 +162,7 @@ func (c *postgresConnector) createPublication(ctx context.Context, s *settings, 
 	if e, ok := errors.AsType[*connect.Error](err); ok && hasCode(err, insufficientPrivilege) {
 		e.Hint = "ask the table's owner to run " + sql
 	}
-	if hasCode(err, duplicateObject, uniqueViolation) { // another stream has just created it
+	if hasCode(err, duplicateObject, uniqueViolation) { // another stream has just created the publication
 		return nil
 	}
 	return err

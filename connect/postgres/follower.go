@@ -18,13 +18,14 @@ type position struct {
 	Slot    string
 	Version tableVersion
 	LSN     pglogrepl.LSN // all transactions that committed before this position have been read
-	// A large transaction is read in parts. Partial is then its commit position, and Changes is the
-	// number of its changes that have been read.
+	// A large transaction is read in several parts. In that case, Partial is the transaction's
+	// commit position, and the Changes field is the number of its changes that have been read.
 	Partial pglogrepl.LSN `json:",omitempty"`
 	Changes int64         `json:",omitempty"`
 }
 
-// Limits on the changes that a follower holds. Those of an epoch are sent to workers in its plan.
+// These constants limit the changes that a follower buffers. The changes of an epoch are sent to
+// the workers as part of the epoch's plan.
 const (
 	maxPartBytes   = 4 << 20 // a larger transaction is divided between epochs
 	maxEpochBytes  = 8 << 20
@@ -39,8 +40,8 @@ type follower struct {
 	taken    int // the number of items that the last call to Next covered
 }
 
-// Follow implements connector.Followable. Only a job gets a permanent slot, because nothing would
-// drop the slot of a query that is never run again.
+// Follow implements connector.Followable. Only a job gets a permanent replication slot. If an
+// ordinary query had one and was never run again, nothing would drop the slot.
 func (c *postgresConnector) Follow(ctx context.Context, r connector.FollowRequest) (connector.Follower, error) {
 	s, err := newSettings(r.Path, c.access)
 	if err != nil {

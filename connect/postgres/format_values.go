@@ -34,7 +34,7 @@ func sqlType(t types.Type) string {
 	}[t.Kind]
 }
 
-// A formatter appends a value that is not NULL in PostgreSQL's text format.
+// A formatter appends a non-NULL value in PostgreSQL's text format.
 type formatter func(dst []byte, col arrow.Array, i int) []byte
 
 // newFormatter returns the formatter for writing values of type t to a column of another type. The
@@ -43,7 +43,8 @@ func newFormatter(t, to types.Type, zone *text.Zone) formatter {
 	switch isJSON := to.Kind == types.Json; {
 	case t.Kind == types.List && to.Kind == types.List:
 		return arrayFormatter(newFormatter(*t.Elem, *to.Elem, zone))
-	case t.Kind == types.Json, isJSON && t.Kind != types.String: // a string is parsed, as by a cast
+	case t.Kind == types.Json, isJSON && t.Kind != types.String:
+		// a string is excluded here, so that it is parsed as JSON, as in a cast
 		return text.AppendJSON
 	case t.IsNumeric() && to.IsInt(): // PostgreSQL does not accept 2.0 as an integer
 		return func(dst []byte, col arrow.Array, i int) []byte {
@@ -69,8 +70,9 @@ func newFormatter(t, to types.Type, zone *text.Zone) formatter {
 	return text.AppendValue
 }
 
-// timeFormatter formats dates and timestamps. It converts between instants and local times as a
-// cast in rainsql would, because PostgreSQL would use another time zone or ignore the offset.
+// timeFormatter formats dates and timestamps. It converts between instants and local times itself,
+// in the same way as a cast in rainsql. If PostgreSQL did the conversion, it would use another time
+// zone or ignore the offset.
 func timeFormatter(from, to types.Kind, zone *text.Zone) formatter {
 	return func(dst []byte, col arrow.Array, i int) []byte {
 		var at arrow.Timestamp
@@ -91,7 +93,7 @@ func timeFormatter(from, to types.Kind, zone *text.Zone) formatter {
 			converted, ok = zone.Moment(at)
 			suffix = "+00"
 		}
-		if ok { // otherwise the value is too large for PostgreSQL too
+		if ok { // if the conversion fails, the value is too large for PostgreSQL too
 			at = converted
 		}
 		micros := (at%microsPerDay + microsPerDay) % microsPerDay

@@ -20,7 +20,7 @@ type builder interface {
 	// add appends a value, which is nil for NULL. It appends nothing and returns false if the
 	// column cannot hold the value exactly.
 	add(value []byte) bool
-	// truncate removes all but the first rows.
+	// truncate keeps the given number of rows and removes the rest.
 	truncate(rows int)
 	// finish returns the column and resets the builder.
 	finish(mem memory.Allocator) arrow.Array
@@ -33,8 +33,8 @@ func canParse(t types.Type) bool {
 	return !t.IsNested() && t.Kind != types.Null
 }
 
-// newBuilder returns a builder for a type that satisfies canParse. A declared DECIMAL type rounds
-// its values.
+// newBuilder returns a builder for a type that satisfies canParse. If the query declares a DECIMAL
+// type, the values are rounded to that type.
 func newBuilder(t types.Type, oid uint32, isDeclared bool) builder {
 	switch t.Kind {
 	case types.List:
@@ -188,7 +188,7 @@ func textConverter(t types.Type, oid uint32) func(dst, value []byte) ([]byte, bo
 		}
 	}
 	return func(dst, value []byte) ([]byte, bool) {
-		if oid == oidBpchar { // PostgreSQL ignores the padding in comparisons
+		if oid == oidBpchar { // strip the padding, because PostgreSQL ignores it in comparisons
 			value = bytes.TrimRight(value, " ")
 		}
 		return append(dst, value...), t.Kind == types.Bytes || utf8.Valid(value)
@@ -232,7 +232,7 @@ func (b *textBuilder) finish(mem memory.Allocator) arrow.Array {
 // A listBuilder builds a LIST column from one-dimensional arrays whose first index is 1.
 type listBuilder struct {
 	elements builder
-	ends     []int32 // starts with 0
+	ends     []int32 // end offset of each list, preceded by 0
 	nulls    []bool
 }
 

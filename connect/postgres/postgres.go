@@ -1,8 +1,8 @@
 // Package postgres reads, follows and writes PostgreSQL tables with pgx. docs/POSTGRESQL.md
 // describes the behavior that users see.
 //
-// Values travel in PostgreSQL's text format, with fixed session settings. That format exists for
-// every type, and is the same in query results and in logical replication.
+// Values are transferred in PostgreSQL's text format, with fixed session settings. That format
+// exists for every type, and is the same in query results and in logical replication.
 //
 // # Reading
 //
@@ -11,11 +11,11 @@
 //
 // # Following
 //
-// A follower creates a replication slot, whose snapshot is read like any other. It then receives
-// the later changes from the slot, and passes them to the readers inside the splits. Whenever the
-// changes may be incomplete, for example because the slot was lost or the table was rewritten, it
-// starts again with a new slot and snapshot. The query derives the difference from its own copy of
-// the table.
+// A follower creates a replication slot, and the slot's snapshot is read like any other snapshot.
+// The follower then receives the later changes from the slot, and passes them to the readers inside
+// the splits. Whenever the changes may be incomplete, for example because the slot was lost or the
+// table was rewritten, it starts again with a new slot and snapshot. The query derives the
+// difference from its own copy of the table.
 //
 // # Writing
 //
@@ -48,7 +48,7 @@ var Driver = connector.Driver{
 
 type postgresConnector struct {
 	access external.Access
-	idle   idle.Pool[*pgconn.PgConn] // by settings.database
+	idle   idle.Pool[*pgconn.PgConn] // keyed by settings.database
 }
 
 var (

@@ -25,8 +25,9 @@ func explainScan(o connect.Options, schema types.Schema, scan connect.Scan) stri
 		selectedColumns(scan, false), "…", nil)
 }
 
-// pushableScan removes the conditions that do not refer to the values in PostgreSQL: those on the
-// deletion flag, and NULL tests that on_error = 'null' can make true.
+// pushableScan removes the conditions that PostgreSQL cannot evaluate on its own values. These are
+// conditions on the deletion flag, and NULL tests that can become true because of on_error =
+// 'null'.
 func pushableScan(o connect.Options, scan connect.Scan) connect.Scan {
 	scan.Where = slices.DeleteFunc(slices.Clone(scan.Where), func(c connect.Condition) bool {
 		return isChangelog(o) && c.Index == 0 || c.Op == connect.IsNull && o.OnError == "null"
@@ -44,13 +45,14 @@ func selectedColumns(scan connect.Scan, hasFlag bool) (list []int) {
 	return list
 }
 
-// selectStatement returns a statement that selects some columns, with the given conditions and
-// those conditions of the scan that PostgreSQL evaluates as rainsql does. The caller still filters
-// the rows, so PostgreSQL may return too many but never too few.
+// selectStatement returns a statement that selects the given columns. It includes the given
+// conditions, plus those conditions of the scan that PostgreSQL evaluates in the same way as
+// rainsql. The caller still filters the rows, so PostgreSQL may return too many rows but never too
+// few.
 func selectStatement(
 	info sourceInfo, schema types.Schema, scan connect.Scan, columns []int, from string, conditions []string,
 ) string {
-	// pushable returns a column if it is read with its own type.
+	// pushable returns a column and reports whether the column is read with its default type.
 	pushable := func(index int) (column, bool) {
 		i := info.find(schema[index].Name)
 		if i < 0 {
@@ -85,8 +87,9 @@ func selectStatement(
 	return sql
 }
 
-// condition returns the SQL for a condition, or nothing if it must not be pushed down. Strings are
-// compared only for equality, because their order depends on the collation.
+// condition returns the SQL for a condition, or nothing if the condition must not be pushed down.
+// For strings, only equality comparisons are pushed down, because their order depends on the
+// collation.
 func (info sourceInfo) condition(c column, cond connect.Condition) []string {
 	name := quoteName(c.Name)
 	operator := map[connect.Comparison]string{
@@ -105,11 +108,12 @@ func (info sourceInfo) condition(c column, cond connect.Condition) []string {
 	}
 }
 
-// The dates that rainsql and PostgreSQL write in the same way, in days since 1970.
+// These constants are the range of dates that rainsql and PostgreSQL format in the same way, in
+// days since 1970.
 const firstPlainDay, lastPlainDay = -719_162, 2_932_896
 
-// literal returns a value of a connect.Condition in SQL, if PostgreSQL can compare it with a
-// column.
+// literal formats the value of a connect.Condition as an SQL literal, provided that PostgreSQL can
+// compare the value with the column.
 func (info sourceInfo) literal(c column, value any) (_ string, ok bool) {
 	typed := func(value []byte, name string) string { return name + " '" + string(value) + "'" }
 	switch v := value.(type) {

@@ -10,12 +10,13 @@ import (
 	"github.com/rainsql/rainsql/connect/connector"
 )
 
-// An item is a snapshot, a transaction or part of one, or only a later position.
+// An item is an entry in the queue. It holds a snapshot, all or part of a transaction, or just a
+// new position.
 type item struct {
 	table    string
 	snapshot []connect.TableSplit
-	rows     []byte   // see appendChange
-	replaces bool     // the item replaces the table, so its rows are all insertions
+	rows     []byte   // the encoded rows; see appendChange
+	replaces bool     // set if the item replaces the whole table; its rows are then all insertions
 	after    position // the position after the item
 }
 
@@ -27,7 +28,7 @@ type queue struct {
 	// The replicator sets these fields.
 	items      []item
 	bytes      int64
-	failure    error // the error that has stopped the replicator; it follows the items
+	failure    error // the error that stopped the replicator; it is reported after the queued items
 	notices    []string
 	warnings   []connector.Warning
 	unreceived int64 // bytes of WAL that the server has not sent yet, as of the last check
@@ -35,7 +36,7 @@ type queue struct {
 
 	// The follower sets these fields.
 	acknowledged position
-	isCommitting bool // an epoch has removed items, but has not committed yet
+	isCommitting bool // set while an epoch has taken items but has not committed yet
 	isDraining   bool
 }
 
@@ -43,7 +44,7 @@ func newQueue(start position) *queue {
 	return &queue{changed: make(chan struct{}), acknowledged: start}
 }
 
-// update runs a function with the mutex held, and wakes the other side.
+// update calls the given function with the mutex held, and then wakes any waiting goroutine.
 func (q *queue) update(change func()) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -52,8 +53,8 @@ func (q *queue) update(change func()) {
 	q.changed = make(chan struct{})
 }
 
-// waitUntil blocks until a condition holds or the timeout channel, which may be nil, receives. The
-// condition is evaluated with the mutex held.
+// waitUntil blocks until a condition holds or a value arrives on the timeout channel, which may be
+// nil. The condition is evaluated with the mutex held.
 func (q *queue) waitUntil(ctx context.Context, timeout <-chan time.Time, holds func() bool) error {
 	for {
 		q.mu.Lock()
@@ -72,14 +73,15 @@ func (q *queue) waitUntil(ctx context.Context, timeout <-chan time.Time, holds f
 	}
 }
 
-// itemBytes approximates the memory of an item without its rows.
+// itemBytes is the approximate memory use of an item, excluding its rows.
 const itemBytes = 200
 
 func (q *queue) add(it item) {
 	q.update(func() { q.items, q.bytes = append(q.items, it), q.bytes+int64(len(it.rows))+itemBytes })
 }
 
-// peek returns the items, which must not be modified, and removes and returns the notices.
+// peek returns the queued items without removing them. The caller must not modify the items. It
+// also returns and clears the pending notices.
 func (q *queue) peek() (items []item, notices []string, _ error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -113,5 +115,5 @@ func (q *queue) followerState() (acknowledged position, isDraining, isFull bool)
 	return q.acknowledged, q.isDraining, q.isFull()
 }
 
-// isFull requires the mutex.
+// isFull reports whether the queue is full. The caller must hold the mutex.
 func (q *queue) isFull() bool { return q.bytes >= maxQueuedBytes }

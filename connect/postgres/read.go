@@ -67,12 +67,12 @@ type reader struct {
 	yield    func(*connect.Batch, error) bool
 
 	columns  []int     // see selectedColumns
-	builders []builder // one for each element of columns
+	builders []builder // one builder for each element of the columns field
 	deleted  boolBuilder
 	bytes    int // the size of the rows in the builders
 }
 
-// maxBatchBytes limits the size of the rows in a batch, apart from the last row.
+// maxBatchBytes limits the total size of the rows in a batch. The last row may exceed the limit.
 const maxBatchBytes = 4 << 20
 
 func (c *postgresConnector) readSplit(ctx context.Context, r *reader, split connect.TableSplit) (err error) {
@@ -105,12 +105,12 @@ func (c *postgresConnector) readRange(ctx context.Context, r *reader, data []byt
 	if blocks.Snapshot != "" {
 		begin += "SET TRANSACTION SNAPSHOT " + quoteText(blocks.Snapshot) + "; "
 	}
-	if isChangelog(r.options) { // replication ignores row security, so a filtered snapshot is an error
+	if isChangelog(r.options) { // replication ignores row security, so fail if row security would filter the snapshot
 		begin += "SET LOCAL row_security = off; "
 	}
 	tx, err := c.begin(ctx, r.settings, begin)
 	if hasCode(err, invalidParameterValue, undefinedObject) && blocks.Snapshot != "" {
-		e := r.settings.errorf("if the URL leads to several servers, add (parallel = false)",
+		e := r.settings.errorf("if connections to this URL are balanced across several servers, add (parallel = false)",
 			"the query's snapshot is no longer available")
 		e.Err = connector.ErrChanged
 		return e
@@ -139,7 +139,7 @@ func (r *reader) statement(ctx context.Context, tx *transaction, blocks blockRan
 	from, conditions := subquery(queryOf(r.options)), []string(nil)
 	if r.settings.table != "" {
 		t, err := tx.lookUpTable(ctx)
-		if err == nil && t == nil { // its replacement is not in the snapshot
+		if err == nil && t == nil { // the table was replaced, and the new table is not visible in the snapshot
 			err = r.settings.changedError()
 		}
 		if err == nil {
@@ -169,7 +169,8 @@ func (r *reader) readChanges(data []byte) error {
 	return decodeChanges(data, names, r.add)
 }
 
-// add adds a row, and applies the error policy if one of its values does not fit its column.
+// add appends a row. If one of the row's values does not fit its column, it applies the error
+// policy.
 func (r *reader) add(values [][]byte, isDeleted bool) error {
 	if len(values) != len(r.builders) {
 		return fmt.Errorf("received %d columns, expected %d", len(values), len(r.builders))
@@ -209,7 +210,7 @@ func (r *reader) handleInvalid(values [][]byte, invalid int, isDeleted bool) err
 	if r.policy == connect.Fail {
 		return e
 	}
-	if isDeleted { // the row was skipped when it was inserted
+	if isDeleted { // ignore the deletion, because the row was already skipped when it was inserted
 		return nil
 	}
 	if r.stats.Skipped++; r.scan.Reject != nil {

@@ -19,15 +19,15 @@ import (
 	"github.com/rainsql/rainsql/internal/human"
 )
 
-// Intervals of a receiver.
+// These constants are the time intervals that a receiver uses.
 const (
 	tickInterval  = 200 * time.Millisecond
-	checkInterval = 5 * time.Second // for the catalog, and for showing the server that we are alive
-	// progressInterval is how often the position of an idle table is checkpointed. Without that,
-	// the slot would keep the WAL of all other tables.
+	checkInterval = 5 * time.Second // how often to check the catalog and send a heartbeat to the server
+	// progressInterval is how often the position of an idle table is checkpointed. Without these
+	// checkpoints, the slot would retain the WAL that all other tables generate.
 	progressInterval = 10 * time.Second
-	// maxStall is how long a job keeps its connection while its queue is full. The server cannot
-	// shut down while a connection has unconfirmed changes.
+	// maxStall is how long a job keeps its connection while its queue is full. The limit is needed
+	// because PostgreSQL cannot shut down while a connection has unconfirmed changes.
 	maxStall   = 30 * time.Second
 	maxSilence = 3 * time.Minute
 )
@@ -36,13 +36,13 @@ const (
 type receiver struct {
 	*replicator
 	columns    []string
-	positions  []int // of the columns in the rows of the table; nil before its Relation message
+	positions  []int // position of each column in the table's rows; nil until the Relation message arrives
 	relationID uint32
 	width      int
 
-	commitLSN pglogrepl.LSN // of the current transaction; 0 between transactions
+	commitLSN pglogrepl.LSN // commit position of the current transaction; 0 between transactions
 	changes   int64         // number of changes in the current transaction so far
-	pending   item          // its rows that are not queued yet
+	pending   item          // rows of the current transaction that are not queued yet
 	decoded   pglogrepl.LSN // the table has no changes between the received position and this one
 	confirmed pglogrepl.LSN
 
@@ -57,10 +57,10 @@ func newReceiver(r *replicator) *receiver {
 	}
 }
 
-// run returns nil once the follower is drained.
+// run handles messages until an error occurs. It returns nil once the follower is drained.
 func (r *receiver) run(ctx context.Context) error {
-	// If the slot was replaced before this connection acquired it, PostgreSQL has silently started
-	// at a later position.
+	// If the slot was replaced before this connection acquired it, PostgreSQL silently starts at a
+	// later position. Check for that case.
 	if _, err := r.checkTable(ctx); err != nil {
 		return err
 	}
@@ -136,7 +136,7 @@ func (r *receiver) checkTable(ctx context.Context) (slotStatus, error) {
 		return slot, err
 	}
 	r.queue.update(func() { r.queue.unreceived = int64(max(slot.walEnd, r.decoded) - r.decoded) })
-	if r.isTemporary { // such a slot is confirmed without a checkpoint
+	if r.isTemporary { // a temporary slot is confirmed without waiting for a checkpoint
 		slot.confirmed = min(slot.confirmed, r.received.LSN)
 	}
 	if gap := r.findGap(slot); gap != "" {
@@ -145,8 +145,9 @@ func (r *receiver) checkTable(ctx context.Context) (slotStatus, error) {
 	return slot, nil
 }
 
-// confirm lets the server remove the WAL that the query will not need again. If isHeartbeat is set,
-// it sends a message even if nothing has changed, and requests a reply.
+// confirm reports the position up to which the server may remove WAL, because the query will not
+// need it again. If isHeartbeat is set, it sends a message even if nothing has changed, and
+// requests a reply.
 func (r *receiver) confirm(ctx context.Context, isHeartbeat bool) error {
 	acknowledged, _, _ := r.queue.followerState()
 	lsn := acknowledged.LSN
@@ -169,8 +170,8 @@ func (r *receiver) saveProgress() {
 	}
 }
 
-// flush queues the pending rows. The lsn argument is the end of their transaction, or 0 if more of
-// it follows.
+// flush queues the pending rows. The lsn argument is the end position of their transaction, or 0 if
+// the transaction has more rows.
 func (r *receiver) flush(lsn pglogrepl.LSN) {
 	it := r.pending
 	it.table, it.after = r.tableName(), position{Slot: r.slot, Version: r.received.Version, LSN: lsn}
@@ -223,9 +224,11 @@ func (r *receiver) handleKeepalive(ctx context.Context, data []byte) error {
 	if !m.ReplyRequested {
 		return nil
 	}
-	// a server that is shutting down waits until everything is confirmed
+	// Save the position, because a server that is shutting down waits until everything is
+	// confirmed.
 	r.saveProgress()
-	if err := backoff.Sleep(ctx, 10*time.Millisecond); err != nil { // such a server asks again immediately
+	// pause, because a server that is shutting down asks again immediately
+	if err := backoff.Sleep(ctx, 10*time.Millisecond); err != nil {
 		return err
 	}
 	return r.confirm(ctx, true)
@@ -261,8 +264,8 @@ func (r *receiver) handleChange(ctx context.Context, change pglogrepl.Message) e
 	return nil
 }
 
-// handleRelation handles the description of a table, which precedes its first change and is
-// repeated after the table is altered.
+// handleRelation handles the description of a table. The server sends it before the table's first
+// change, and again after the table is altered.
 func (r *receiver) handleRelation(ctx context.Context, m *pglogrepl.RelationMessage) error {
 	if fmt.Sprint(m.RelationID) != r.table.oid {
 		return nil
@@ -276,14 +279,14 @@ func (r *receiver) handleRelation(ctx context.Context, m *pglogrepl.RelationMess
 			return c.Name == name
 		})
 		if r.positions[i] < 0 {
-			return gapError{fmt.Sprintf("some changes lack column %q", name)}
+			return gapError{fmt.Sprintf("some replicated changes do not include column %q", name)}
 		}
 	}
 	return nil
 }
 
-// startChange counts a change of the table. It first queues the pending rows if they are large or
-// must not be combined with the change.
+// startChange counts a change to the table. It first queues the pending rows if they are large, or
+// if they must not be combined with this change.
 func (r *receiver) startChange(mustFlush bool) {
 	if mustFlush || len(r.pending.rows) >= maxPartBytes {
 		r.flush(0)
@@ -291,7 +294,8 @@ func (r *receiver) startChange(mustFlush bool) {
 	r.changes++
 }
 
-// isRepeated reports whether the current change was queued before the connection was reopened.
+// isRepeated reports whether the current change was already queued before the connection was
+// reopened.
 func (r *receiver) isRepeated() bool {
 	return r.commitLSN == r.received.Partial && r.changes <= r.received.Changes
 }
@@ -311,7 +315,7 @@ func (r *receiver) handleRow(relationID uint32, before, after *pglogrepl.TupleDa
 	now, isNewValid := r.values(after, old)
 	switch {
 	case !isOldValid || !isNewValid:
-		return gapError{"a change lacks the value of a large column"}
+		return gapError{"a replicated change omits the value of a large (TOASTed) column"}
 	case before != nil && after != nil && slices.EqualFunc(old, now, isSameValue):
 		return nil // the update affects only columns that the query does not read
 	}
@@ -334,7 +338,7 @@ const maxChangeBytes = 32_000_000
 func isSameValue(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }
 
 // values returns the needed columns of a tuple, which may be nil. PostgreSQL omits a large value
-// that an update has not changed, so it is taken from the old values.
+// that an update has not changed, so such a value is taken from the old tuple.
 func (r *receiver) values(tuple *pglogrepl.TupleData, old [][]byte) (values [][]byte, ok bool) {
 	if tuple == nil {
 		return nil, true

@@ -17,13 +17,14 @@ import (
 )
 
 // A replicator keeps a replication connection open, and fills a queue with snapshots and changes.
-// After the start method, only its goroutine uses the fields that follow the queue.
+// Once the start method has returned, the fields after the queue field are used only by the
+// replicator's goroutine.
 type replicator struct {
 	connector   *postgresConnector
 	settings    *settings
 	request     connector.FollowRequest
 	slot        string
-	isTemporary bool // the slot ends with the connection
+	isTemporary bool // set if the slot is dropped when the connection ends
 	cancel      context.CancelFunc
 	stopped     chan struct{}
 	queue       *queue
@@ -31,23 +32,24 @@ type replicator struct {
 	conn     *pgconn.PgConn // nil while disconnected
 	table    *followedTable
 	received position // the position after the last item that was queued
-	// gap explains why the changes after the received position are incomplete, or is empty.
+	// gap explains why the changes after the received position are incomplete. It is empty if they
+	// are complete.
 	gap        string
-	isExported bool          // conn holds a snapshot that the query has not read yet
+	isExported bool          // set while the connection holds a snapshot that the query has not read yet
 	drainAt    pglogrepl.LSN // the end of the WAL when draining started, or 0
 }
 
-// A gapError ends a connection whose changes are incomplete.
+// A gapError is the error that ends a connection if the changes that it delivers are incomplete.
 type gapError struct{ reason string }
 
 func (e gapError) Error() string { return e.reason }
 
-// errReconnect means that a connection is not needed, or not possible, until the query makes
-// progress.
-var errReconnect = errors.New("the replicator is waiting for the query")
+// errReconnect means that the replicator should reconnect later. A connection is either unnecessary
+// or impossible until the query makes progress.
+var errReconnect = errors.New("replication is paused until the query makes progress")
 
-// start connects and starts the goroutine. The first snapshot is in the queue by then, so that the
-// first epoch does not see an empty table.
+// start connects to the database and starts the replicator's goroutine. The first snapshot is
+// queued before start returns, so that the first epoch does not see an empty table.
 func (r *replicator) start(ctx context.Context) error {
 	ctx, r.cancel = context.WithCancel(ctx)
 	if err := r.connect(ctx); err != nil && !errors.Is(err, errReconnect) {
@@ -64,7 +66,7 @@ func (r *replicator) start(ctx context.Context) error {
 	return nil
 }
 
-// warnAfter is how long the database may be unreachable without a warning.
+// warnAfter is how long the database may be unreachable before a warning is issued.
 const warnAfter = 10 * time.Second
 
 // run receives changes until ctx is canceled, a permanent error occurs, or the follower is drained.
@@ -95,7 +97,7 @@ func (r *replicator) run(ctx context.Context) (err error) {
 		case time.Since(lastSuccess) >= warnAfter:
 			r.setWarnings([]connector.Warning{{
 				Text: secrets.Mask(r.settings.explain(err).Error()),
-				Hint: "the query continues when the database is available",
+				Hint: "the query will continue when the database is available again",
 			}})
 		}
 		r.disconnect()
@@ -138,7 +140,8 @@ func (r *replicator) check(ctx context.Context) (slot slotStatus, _ error) {
 	return slot, err
 }
 
-// findGap returns the reason why the slot cannot continue from the received position, or "".
+// findGap returns the reason why the slot cannot continue from the received position, or "" if it
+// can.
 func (r *replicator) findGap(slot slotStatus) string {
 	switch at, now := r.received, r.table.version; {
 	case r.gap != "":
@@ -150,7 +153,7 @@ func (r *replicator) findGap(slot slotStatus) string {
 	case !slot.exists:
 		return "the replication slot no longer exists"
 	case slot.isLost:
-		return "the server has removed write-ahead log that the replication slot needs"
+		return "PostgreSQL has removed WAL files that the replication slot still needs"
 	case slot.confirmed == 0 || slot.confirmed > at.LSN || slot.walEnd < at.LSN:
 		return "the replication slot does not match the checkpoint"
 	case now.Identity != at.Version.Identity:
@@ -170,7 +173,8 @@ func (r *replicator) connect(ctx context.Context) error {
 			return r.settings.errorf("", "publication %s does not exist", r.table.publication)
 		}
 		if r.request.IsReadOnly {
-			return r.settings.errorf("follow the table in a job first, or set the publication option",
+			return r.settings.errorf("create the publication by following the table in a job, "+
+				"or set the publication option",
 				"the table has no publication, and this session is not allowed to create one")
 		}
 		if err = r.connector.createPublication(ctx, r.settings, r.table); err == nil {
@@ -185,8 +189,9 @@ func (r *replicator) connect(ctx context.Context) error {
 		gap = "the query is not a job, so its temporary replication slot was dropped with its connection"
 	}
 	if !isNew && gap != "" && r.request.InsertionsOnly {
-		return r.settings.errorf("start over with a new job or (mode = 'replace'), or add a key to the target",
-			"changes are missing, because %s; reading the table again would duplicate its rows", gap)
+		return r.settings.errorf("start over by creating a new job or adding (mode = 'replace'), "+
+			"or add the key option to the target",
+			"the query has missed some changes, because %s; reading the table again would duplicate its rows", gap)
 	}
 	if !isNew && gap != "" && !r.isTemporary {
 		if err := r.proveOwnership(ctx); err != nil {
@@ -215,9 +220,9 @@ func (r *replicator) connect(ctx context.Context) error {
 	return nil
 }
 
-// proveOwnership waits until an epoch without rows has committed. That cannot happen on a server
-// that has lost the job, which must neither drop its successor's slot nor recreate the slot of a
-// dropped job.
+// proveOwnership checks that this server still drives the job, by waiting until an epoch without
+// rows has committed. A server that has lost the job cannot commit. Such a server must neither drop
+// its successor's slot nor recreate the slot of a dropped job.
 func (r *replicator) proveOwnership(ctx context.Context) error {
 	if r.stopped == nil { // epochs cannot run until the start method has returned
 		return errReconnect
@@ -246,25 +251,29 @@ func (r *replicator) openConnection(ctx context.Context) error {
 		"SET statement_timeout = 0; SET idle_in_transaction_session_timeout = 0").Close()
 }
 
-// createTimeout limits the creation of a slot, which waits for all running write transactions.
+// createTimeout limits how long creating a slot may take. Creating a slot waits for all running
+// write transactions.
 const createTimeout = 5 * time.Minute
 
 const slowCreation = 3 * time.Second
 
 func (r *replicator) reportSlowCreation(ctx context.Context) {
 	const sql = `SELECT min(pid) FROM pg_stat_activity WHERE pid = ANY (pg_blocking_pids($1))`
-	text := "creating the replication slot has to wait until the open write transactions have ended"
-	_ = r.connector.inTransaction(ctx, r.settings, beginReading, func(tx *transaction) error { // the ID is optional
+	text := "cannot create the replication slot until all open write transactions have ended"
+	// ignore errors, because the process ID is optional in the message
+	_ = r.connector.inTransaction(ctx, r.settings, beginReading, func(tx *transaction) error {
 		row, err := tx.queryRow(ctx, sql, fmt.Sprint(r.conn.PID()))
 		if row != nil && row[0] != "" {
-			text += ", including that of process " + row[0]
+			text += ", including the transaction of process " + row[0]
 		}
 		return err
 	})
 	if text = secrets.Mask(r.settings.url) + ": " + text; r.stopped == nil {
 		r.request.Wait(text)
 	} else {
-		r.setWarnings([]connector.Warning{{Text: text, Hint: "the query continues after that"}})
+		r.setWarnings([]connector.Warning{
+			{Text: text, Hint: "the query will continue when those transactions have ended"},
+		})
 	}
 }
 
@@ -321,7 +330,7 @@ func (r *replicator) enqueue(it item) {
 
 // stream receives changes until the connection ends. It returns nil once the follower is drained.
 func (r *replicator) stream(ctx context.Context) error {
-	if r.isExported { // the next command on the connection ends the snapshot
+	if r.isExported { // wait for the query to read the snapshot, because the next command on the connection ends it
 		if err := r.queue.waitForCommit(ctx); err != nil {
 			return err
 		}

@@ -27,7 +27,8 @@ type settings struct {
 	access   external.Access
 }
 
-// URL parameters. Those in localParameters name files or other hosts, so a server refuses them.
+// These are the supported URL parameters. The ones in localParameters refer to files or other
+// hosts, so a rainsql server rejects them.
 var (
 	sharedParameters = []string{
 		"user", "password", "sslmode", "application_name", "connect_timeout", "target_session_attrs",
@@ -74,8 +75,8 @@ func (s *settings) errorf(hint, format string, args ...any) *connect.Error {
 // connectTimeout applies unless the user sets connect_timeout.
 const connectTimeout = 10 * time.Second
 
-// config returns the connection settings. Outside a server, pgx fills in the rest from the
-// environment and from the files that libpq reads.
+// config returns the connection settings. If rainsql is not running as a server, pgx fills in
+// missing settings from the environment and from the files that libpq reads.
 func (s *settings) config() (*pgconn.Config, error) {
 	keywords := maps.Clone(s.keywords)
 	if s.access.IsShared {
@@ -86,7 +87,8 @@ func (s *settings) config() (*pgconn.Config, error) {
 		fmt.Fprintf(&text, "%s='%s' ", name, strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(value))
 	}
 	cfg, err := pgconn.ParseConfig(text.String())
-	if e, ok := errors.AsType[*pgconn.ParseConfigError](err); ok { // its message would include the settings
+	// this error's message would include the connection settings
+	if e, ok := errors.AsType[*pgconn.ParseConfigError](err); ok {
 		e.ConnString = ""
 		reason := strings.TrimPrefix(e.Error(), "cannot parse ``: ") //nolint:errortext // pgconn does not export it
 		return nil, s.errorf("", "invalid connection settings: %s", reason)
@@ -113,7 +115,8 @@ func (s *settings) addServerSettings(keywords map[string]string) {
 	getenv := s.access.Getenv
 	keywords["port"] = cmp.Or(keywords["port"], "5432")
 	password := ""
-	// A query could otherwise send the password to a host of its own.
+	// Use the configured password only for the configured host. A query could otherwise send the
+	// password to a host of its own.
 	if keywords["host"] == getenv("PGHOST") && keywords["port"] == cmp.Or(getenv("PGPORT"), "5432") {
 		password = getenv("PGPASSWORD")
 	}

@@ -53,7 +53,7 @@ type sink struct {
 	target *table
 	upsert *upsert // nil if the rows are appended
 
-	columns    []column // the target's columns for the rows' columns
+	columns    []column // for each column of the rows, the corresponding column of the target
 	formatters []formatter
 	copy       string // the COPY statement
 
@@ -76,10 +76,11 @@ func (c *postgresConnector) NewSink(
 	if err != nil {
 		return nil, err
 	}
-	// An acknowledged transaction must survive a crash, even if the server's default is faster.
+	// An acknowledged transaction must survive a crash, even if the server disables synchronous
+	// commit by default.
 	begin := beginWriting + "SELECT set_config('synchronous_commit', 'on', true) " +
 		"WHERE current_setting('synchronous_commit') = 'off'; "
-	if o.Delivery != nil { // a writer that has lost its job must not keep the next one waiting
+	if o.Delivery != nil { // a writer that has lost its job must not block the job's next writer
 		begin += "SET LOCAL idle_in_transaction_session_timeout = '50s'; "
 	}
 	out := &sink{ctx: ctx, skipsRows: o.OnError == "skip"}
@@ -106,7 +107,7 @@ func (s *sink) prepare(schema types.Schema, o connect.Options) (err error) {
 			err = s.tx.checkNotDropped(s.ctx, s.target, *o.Delivery)
 		}
 	}
-	if err == nil { // defaults and triggers must use the database's time zone
+	if err == nil { // column defaults and triggers must use the database's time zone
 		err = s.tx.exec(s.ctx, "SET LOCAL TimeZone TO DEFAULT")
 	}
 	if err != nil {
@@ -184,8 +185,8 @@ func (s *sink) flush() error {
 	return err
 }
 
-// writeAcceptedRows writes some lines of COPY data to the target. If PostgreSQL refuses them, it
-// bisects them to find the rows that must be skipped.
+// writeAcceptedRows writes some lines of COPY data to the target. If PostgreSQL rejects the lines,
+// this function bisects them to find the rows that must be skipped.
 func (s *sink) writeAcceptedRows(lines []byte) error {
 	err := s.tx.exec(s.ctx, "SAVEPOINT attempt")
 	if err == nil {

@@ -22,8 +22,8 @@ type slotStatus struct {
 	confirmed pglogrepl.LSN // changes before this position can no longer be received
 	walEnd    pglogrepl.LSN // the end of the server's flushed WAL; set even if the slot does not exist
 	retained  int64         // bytes of WAL that the slot keeps
-	// limit is the size at which the retained WAL deserves a warning: when it exceeds what the
-	// server normally keeps, or half of what the slot may keep.
+	// limit is the amount of retained WAL above which a warning is issued. It is the smaller of
+	// what the server normally keeps and half of what the slot may keep.
 	limit int64
 }
 
@@ -40,7 +40,7 @@ func (tx *transaction) readSlot(ctx context.Context, name string) (slotStatus, e
 		exists: found != "", isLost: isLost == "t", retained: parseNumber(retained), limit: parseNumber(limit),
 	}
 	status.walEnd, _ = pglogrepl.ParseLSN(end)
-	status.confirmed, _ = pglogrepl.ParseLSN(confirmed) // NULL while the slot is being created
+	status.confirmed, _ = pglogrepl.ParseLSN(confirmed) // the value is NULL while the slot is being created
 	return status, err
 }
 
@@ -49,14 +49,16 @@ func (status slotStatus) warnings(s *settings, name string) []connector.Warning 
 		return nil
 	}
 	return []connector.Warning{{
-		Text: fmt.Sprintf("%s: replication slot %s keeps %s of write-ahead log, which can fill the database's disk",
+		Text: fmt.Sprintf("%s: replication slot %s is retaining %s of write-ahead log, "+
+			"which can fill the database's disk",
 			secrets.Mask(s.url), name, human.Bytes(status.retained)),
-		Hint: "let the job catch up or drop it, and end any long transaction; set max_slot_wal_keep_size as a limit",
+		Hint: "let the job catch up or drop it, and end any long-running transactions; " +
+			"set max_slot_wal_keep_size to limit the retained WAL",
 	}}
 }
 
-// disconnectSlot ends any connection that is using a slot. Such a connection is left over from a
-// server that has lost the job, or that cannot be reached.
+// disconnectSlot ends any connection that is using a slot. Such a connection belongs to a rainsql
+// server that has lost the job or cannot be reached.
 func (tx *transaction) disconnectSlot(ctx context.Context, name string) error {
 	const sql = `SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE slot_name = $1 AND active`
 	const maxTries = 10
@@ -68,7 +70,7 @@ func (tx *transaction) disconnectSlot(ctx context.Context, name string) error {
 			return err
 		}
 	}
-	return nil // using the slot fails with an error that names the connection
+	return nil // give up; a later attempt to use the slot fails with an error that names the connection
 }
 
 func (tx *transaction) dropSlot(ctx context.Context, name string) error {
@@ -89,7 +91,7 @@ func (c *postgresConnector) ReleaseResource(ctx context.Context, path, resource 
 	err = c.inTransaction(ctx, s, beginReading, func(tx *transaction) error {
 		return tx.dropSlot(ctx, slotName(resource))
 	})
-	if hasCode(err, undefinedDatabase) { // its slots were dropped with it
+	if hasCode(err, undefinedDatabase) { // the database's slots were dropped along with the database
 		return nil
 	}
 	return err
@@ -101,7 +103,8 @@ func (c *postgresConnector) CheckResource(ctx context.Context, path, resource st
 	if err != nil {
 		return nil
 	}
-	_ = c.inTransaction(ctx, s, beginReading, func(tx *transaction) error { // a database that is down writes no WAL
+	// ignore errors, because a database that is down writes no WAL
+	_ = c.inTransaction(ctx, s, beginReading, func(tx *transaction) error {
 		status, err := tx.readSlot(ctx, slotName(resource))
 		list = status.warnings(s, slotName(resource))
 		return err

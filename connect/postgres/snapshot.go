@@ -11,9 +11,9 @@ import (
 
 // A blockRange is the content of a split that reads from a table or a query.
 type blockRange struct {
-	Snapshot string `json:",omitempty"` // the exported snapshot, or "" to use the reader's own
+	Snapshot string `json:",omitempty"` // the exported snapshot, or "" if the reader uses its own snapshot
 	From     int64  `json:",omitempty"`
-	To       int64  `json:",omitempty"` // 0 for the end of the table
+	To       int64  `json:",omitempty"` // 0 means the end of the table
 }
 
 // Limits on the splits of a table.
@@ -24,9 +24,9 @@ const (
 
 // tableSize is the size of a table together with its partitions.
 type tableSize struct {
-	isStored bool  // the rows have positions; false for views and foreign tables
-	bytes    int64 // of all partitions
-	blocks   int64 // of the largest partition
+	isStored bool  // whether the rows have physical positions; false for views and foreign tables
+	bytes    int64 // total size of all partitions
+	blocks   int64 // number of blocks in the largest partition
 }
 
 // descendants is a query for the OIDs of table $1 and of its partitions or children.
@@ -123,7 +123,7 @@ func (c *postgresConnector) Snapshot(ctx context.Context, scans []connector.Boun
 		}
 	}
 	for _, e := range exporters {
-		if e.snapshot == "" { // an open transaction would hold back vacuum for no reason
+		if e.snapshot == "" { // end an unused transaction, which would needlessly hold back vacuum
 			e.end()
 		}
 	}
@@ -131,9 +131,11 @@ func (c *postgresConnector) Snapshot(ctx context.Context, scans []connector.Boun
 }
 
 // checkSameStorage returns an error if a table has been truncated, rewritten or replaced since the
-// transaction's snapshot. Such changes are not hidden by a snapshot: the table would appear empty.
+// transaction's snapshot. A snapshot does not protect against such changes, and the table would
+// appear empty.
 func (tx *transaction) checkSameStorage(ctx context.Context, t *table) error {
-	if err := tx.exec(ctx, "SELECT FROM "+t.sql()+" LIMIT 0"); err != nil { // takes a lock against later changes
+	// this statement takes a lock that prevents later changes
+	if err := tx.exec(ctx, "SELECT FROM "+t.sql()+" LIMIT 0"); err != nil {
 		return err
 	}
 	const sql = descendants + `SELECT count(*) FROM tree JOIN pg_class USING (oid)

@@ -81,8 +81,8 @@ func (tx *transaction) matchColumns(ctx context.Context, t *table, schema types.
 	return matched, nil
 }
 
-// deliveriesTable returns the table that holds the last delivered epoch of each stream that writes
-// to a schema.
+// deliveriesTable returns the name of the table that records the last delivered epoch for each
+// stream. There is one such table per schema.
 func deliveriesTable(target *table) string { return quoteName(target.schema) + ".rainsql_deliveries" }
 
 func (tx *transaction) hasDeliveriesTable(ctx context.Context, target *table) (bool, error) {
@@ -91,8 +91,8 @@ func (tx *transaction) hasDeliveriesTable(ctx context.Context, target *table) (b
 	return oid != "", err
 }
 
-// checkNotDropped returns an error if a stream has delivered rows to an earlier table with the name
-// of a new one.
+// checkNotDropped returns an error if the target table is new, but the stream has already delivered
+// rows to an earlier table with the same name.
 func (tx *transaction) checkNotDropped(ctx context.Context, target *table, d connect.Delivery) error {
 	if d.Previous == 0 {
 		return nil
@@ -102,12 +102,12 @@ func (tx *transaction) checkNotDropped(ctx context.Context, target *table, d con
 	if row == nil {
 		return err
 	}
-	return tx.settings.errorf("create the table to continue without them, or start over with a new job",
+	return tx.settings.errorf("recreate the table to continue without those rows, or start over with a new job",
 		"the table has been dropped, along with the rows that were already delivered")
 }
 
-// recordDelivery records a delivery before its rows are written. The updated row stays locked, so
-// of two writers with the same delivery, the second waits and then fails.
+// recordDelivery records a delivery before its rows are written. The updated row stays locked. If
+// two writers have the same delivery, the second one therefore waits and then fails.
 func (tx *transaction) recordDelivery(ctx context.Context, target *table, d connect.Delivery) error {
 	name := deliveriesTable(target)
 	exists, err := tx.hasDeliveriesTable(ctx, target)
@@ -126,7 +126,7 @@ func (tx *transaction) recordDelivery(ctx context.Context, target *table, d conn
 	}
 	row, err := tx.queryRow(ctx, sql, args...)
 	if err == nil && row == nil {
-		return errkind.Conflict.New("another copy of the query has written to the table")
+		return errkind.Conflict.New("another instance of this query has written to the table")
 	}
 	return err
 }
@@ -139,7 +139,7 @@ func (c *postgresConnector) LastDelivery(
 	if err != nil {
 		return 0, err
 	}
-	// A write transaction fails on a standby, whose position may be out of date.
+	// Use a write transaction so that the query fails on a standby, whose data may be out of date.
 	err = c.inTransaction(ctx, s, beginWriting, func(tx *transaction) error {
 		target, err := tx.lookUpTable(ctx)
 		if err == nil && target == nil { // the table may have been dropped after some deliveries
@@ -160,7 +160,8 @@ func (c *postgresConnector) LastDelivery(
 	return epoch, err
 }
 
-// schemaOfNewTable returns a table with only the schema in which createTarget would create it.
+// schemaOfNewTable returns a table value in which only the schema is set. That is the schema in
+// which createTarget would create the table.
 func (tx *transaction) schemaOfNewTable(ctx context.Context) (*table, error) {
 	_, folded := tx.settings.tableNames()
 	t := &table{}

@@ -23,8 +23,8 @@ import (
 // requestTimeout limits a statement whose duration does not depend on the size of a table.
 const requestTimeout = 30 * time.Second
 
-// textSettings fix the text format of values. They are set for each transaction rather than for the
-// session, so that they work through connection poolers.
+// textSettings are the settings that determine the text format of values. They are applied for each
+// transaction rather than for the session, so that they work through connection poolers.
 const textSettings = "SET LOCAL TimeZone = 'UTC'; SET LOCAL DateStyle = 'ISO, YMD'; " +
 	"SET LOCAL IntervalStyle = 'postgres'; SET LOCAL bytea_output = 'hex'; SET LOCAL extra_float_digits = 3; " +
 	"SET LOCAL standard_conforming_strings = on; "
@@ -35,7 +35,7 @@ const (
 	beginWriting = "BEGIN ISOLATION LEVEL READ COMMITTED READ WRITE; "
 )
 
-// A transaction is an open transaction on a connection that belongs to it until it ends.
+// A transaction is an open PostgreSQL transaction. It owns its connection until it ends.
 type transaction struct {
 	*pgconn.PgConn
 	settings  *settings
@@ -62,7 +62,8 @@ func (c *postgresConnector) begin(ctx context.Context, s *settings, statements s
 			return tx, nil
 		}
 		isBroken := conn.IsClosed()
-		if closeConnection(conn); !wasIdle || !isBroken || ctx.Err() != nil { // the server may have restarted
+		// retry if an idle connection was broken, since the server may have restarted
+		if closeConnection(conn); !wasIdle || !isBroken || ctx.Err() != nil {
 			return nil, err
 		}
 	}
@@ -149,7 +150,7 @@ func (tx *transaction) queryValues(ctx context.Context, sql string, args []strin
 
 func textParameters(args []string) (list [][]byte) {
 	for _, arg := range args {
-		list = append(list, append([]byte{}, arg...)) // nil would be NULL
+		list = append(list, append([]byte{}, arg...)) // the slice must not be nil, which would mean NULL
 	}
 	return list
 }
@@ -209,7 +210,8 @@ func kindOf(err error) errkind.Kind {
 		return errkind.Unavailable
 	case !isResponse:
 		return cmp.Or(errkind.Of(err), errkind.BadInput)
-	case hasPrefix("08", "53", "57P", "55P03", "25006", "25P03", objectInUse): // includes a demoted primary
+	case hasPrefix("08", "53", "57P", "55P03", "25006", "25P03", objectInUse):
+		// this includes errors from a demoted primary
 		return errkind.Unavailable
 	case hasPrefix("40"):
 		return errkind.Conflict
@@ -219,14 +221,14 @@ func kindOf(err error) errkind.Kind {
 	return errkind.BadInput
 }
 
-// explain converts an error from pgx to an error that names the table and has a kind.
+// explain converts an error from pgx to an error that names the table and has an error kind.
 func (s *settings) explain(err error) error {
 	if err == nil || errors.Is(err, context.Canceled) || errors.As(err, new(*connect.Error)) {
 		return connect.WithFile(err, s.url)
 	}
 	out := s.errorf("", "%s", strings.Join(strings.Fields(err.Error()), " "))
 	if op, ok := errors.AsType[*net.OpError](err); ok {
-		out.Msg = op.Error() // pgx lists an attempt with TLS and one without
+		out.Msg = op.Error() // use only this message, because pgx lists both a TLS attempt and a plaintext attempt
 	}
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
 		out.Msg, out.Column, out.Hint = e.Message, e.ColumnName, e.Hint
@@ -236,7 +238,8 @@ func (s *settings) explain(err error) error {
 			}
 		}
 		if strings.HasPrefix(e.Code, "28") {
-			out.Hint = "put the password in ~/.pgpass, or on a cluster in the PGPASSFILE that --secrets names"
+			out.Hint = "put the password in ~/.pgpass, or, on a cluster, in the password file that PGPASSFILE " +
+				"specifies in the --secrets file"
 		}
 	}
 	if out.Err = kindOf(err).Wrap(err); isAboutRow(err) {

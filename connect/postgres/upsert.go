@@ -14,19 +14,19 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// An upsert applies the rows of a temporary table to the target. That table has the written
-// columns, followed by a deletion flag and the row's number.
+// An upsert applies the rows of a temporary table to the target. The temporary table has the
+// written columns, followed by a deletion flag and a row number.
 type upsert struct {
 	target, staging string
 	names, key      []string // columns of the target
 	keyColumns      []int
-	keepsLast       bool // later rows replace earlier ones; otherwise a duplicate key is an error
+	keepsLast       bool // if set, later rows replace earlier ones; otherwise a duplicate key is an error
 
 	hasDeletions, hasNullKeys bool
 }
 
-// startUpsert creates the temporary table. It is kept for later transactions on the connection,
-// because creating one for each delivery would bloat the catalog.
+// startUpsert creates the temporary table. The table is kept for later transactions on the
+// connection, because creating a table for each delivery would bloat the catalog.
 func (tx *transaction) startUpsert(
 	ctx context.Context, target *table, columns []column, schema types.Schema, o connect.Options,
 ) (*upsert, error) {
@@ -37,7 +37,7 @@ func (tx *transaction) startUpsert(
 	for _, name := range o.Key {
 		i := slices.Index(schema.Names(), name)
 		if i < 0 {
-			return nil, tx.settings.errorf("", "key column %q is not in the rows to deliver", name)
+			return nil, tx.settings.errorf("", "key column %q is missing from the rows being written", name)
 		}
 		u.key, u.keyColumns = append(u.key, u.names[i]), append(u.keyColumns, i)
 	}
@@ -83,10 +83,10 @@ func (u *upsert) checkUniqueKeys(ctx context.Context, tx *transaction) error {
 	}
 	return tx.settings.errorf("add LIMIT 1 BY "+strings.Join(u.key, ", ")+
 		" before INTO to keep the first row for each key",
-		"different rows have the key %.200s", results[0].Rows[0][0])
+		"different rows have the same key: %.200s", results[0].Rows[0][0])
 }
 
-// statements returns the statements that apply the last row of each key.
+// statements returns the statements that apply the last row for each key to the target.
 func (u *upsert) statements() (list []string) {
 	key, names := quoteNames("", u.key), quoteNames("", u.names)
 	latest := fmt.Sprintf("(SELECT DISTINCT ON (%[1]s) * FROM %[2]s ORDER BY %[1]s, rainsql_row DESC) AS s",
@@ -96,7 +96,7 @@ func (u *upsert) statements() (list []string) {
 	if u.hasDeletions {
 		list = append(list, remove+"s.rainsql_deleted AND "+oldKey+" = "+newKey)
 	}
-	if u.hasNullKeys { // NULL never conflicts in an ordinary unique index
+	if u.hasNullKeys { // NULL keys never conflict with each other in an ordinary unique index
 		list = append(list, remove+"NOT "+newKey+" IS NOT NULL AND "+oldKey+" IS NOT DISTINCT FROM "+newKey)
 	}
 	var assignments []string

@@ -4,5 +4,5 @@
 // Each program runs in its own process group. The group is killed when the query ends, or half a
 // second after the program exits if a child still holds its output open. Because programs may have
 // side effects, a query that fails does not rerun its program to search for an earlier error.
-// However, a retried epoch of a continuous query does run it again.
+// However, a retried epoch of a continuous query does run the program again.
 package program

@@ -47,7 +47,8 @@ type process struct {
 	closeIn sync.Once
 	kill    sync.Once
 	exited  atomic.Bool
-	late    atomic.Bool                          // killDelay has expired, so only buffered output is read
+	// set once killDelay has expired; after that, only buffered output is read
+	late    atomic.Bool
 	cause   atomic.Pointer[connect.ProgramError] // reason the program was killed
 	alive   *time.Timer                          // fires if the program makes no progress within its timeout
 	writing sync.WaitGroup

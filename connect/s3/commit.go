@@ -29,8 +29,8 @@ func (u *upload) Commit() error {
 	}
 	if !u.precondition.Absent && u.precondition.Version == "" {
 		return &connect.Error{
-			File: u.address, Msg: "cannot be updated safely: the store returns no ETag for it",
-			Hint: "enable ETags in the store, or write to a different object",
+			File: u.address, Msg: "cannot be updated safely: the object store returns no ETag for it",
+			Hint: "enable ETags in the object store, or write to a different object",
 		}
 	}
 	enforced, err := u.enforcesConditions()
@@ -89,7 +89,7 @@ func (u *upload) publish(ctx context.Context, end request) error {
 		if uncertain { // the outcome is unknown, and running the query again could apply its changes twice
 			return &connect.Error{
 				File: u.address,
-				Msg: "may or may not have been updated: the store did not confirm the write, " +
+				Msg: "may or may not have been updated: the object store did not confirm the write, " +
 					"and another writer has since changed the object",
 				Hint: "check the object's rows before you run the query again",
 			}

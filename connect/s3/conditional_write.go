@@ -27,7 +27,7 @@ func (u *upload) enforcesConditions() (bool, error) {
 	probe := u.objectLock().request(http.MethodPut, "")
 	probe.header.Set("If-Match", `"00000000000000000000000000000000"`)
 	_, err := u.client.call(u.ctx, probe, nil)
-	if err == nil { // some stores evaluate the condition only if the object exists
+	if err == nil { // probe again, since some stores evaluate the condition only if the object exists
 		defer u.objectLock().remove(u.ctx)
 		_, err = u.client.call(u.ctx, probe, nil)
 	}

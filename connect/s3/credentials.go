@@ -88,7 +88,8 @@ func (c credentialChain) fromProfile(profile *config.SharedConfig) (p aws.Creden
 		p, err = c.fromSource(profile.CredentialSource)
 	case profile.WebIdentityTokenFile != "":
 		return c.webIdentity(profile.WebIdentityTokenFile, profile.RoleARN, profile.RoleSessionName)
-	case profile.CredentialProcess != "": // checked before SSO, since helpers such as aws-vault set both in one profile
+	case profile.CredentialProcess != "":
+		// check this before SSO, since helpers such as aws-vault set both in one profile
 		p = credentialProcess(profile.CredentialProcess)
 	case profile.SSOSession != nil, profile.SSOStartURL != "":
 		p, err = c.singleSignOn(profile)

@@ -235,7 +235,8 @@ func TestCABundle(t *testing.T) {
 	}
 }
 
-// The server's access rules apply to any host that the store or a credential service redirects to.
+// The server's access rules also apply to the target of any redirect from the store or from a
+// credential service.
 func TestRedirectsObeyServerRules(t *testing.T) {
 	var reached atomic.Int64
 	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

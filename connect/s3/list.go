@@ -14,8 +14,8 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 )
 
-// List implements external.Client. If some object's key equals the glob when the glob is read
-// literally, only that object is returned.
+// List implements external.Client. If an object's key is literally equal to the glob, only that
+// object is returned.
 func (c *client) List(ctx context.Context, pattern string) ([]external.FileInfo, error) {
 	bucket, glob, err := split(pattern)
 	if err != nil {
@@ -95,7 +95,7 @@ func (c *client) listAll(ctx context.Context, bucket, prefix, delimiter string, 
 	}
 }
 
-var errIncompleteListing = errors.New("the store returned a truncated listing without a continuation token")
+var errIncompleteListing = errors.New("the object store returned a truncated listing without a continuation token")
 
 // listPage fetches one page of a listing and decodes its keys.
 func (c *client) listPage(ctx context.Context, bucket, prefix, delimiter, token string) (p page, err error) {

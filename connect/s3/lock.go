@@ -23,7 +23,7 @@ const (
 	maxLockWait  = 5 * time.Minute
 )
 
-var errListingsLag = errors.New("the store ignores conditional writes and its listings are not consistent, " +
+var errListingsLag = errors.New("the object store ignores conditional writes and its listings are not consistent, " +
 	"so the object cannot be updated safely")
 
 // A lock provides mutual exclusion without conditional writes. Each writer creates its own hidden
@@ -117,7 +117,9 @@ func (l lock) claim(ctx context.Context) (holder string, err error) {
 func (l lock) keep(ctx context.Context, claimed time.Time) (held context.Context, release func()) {
 	held, cancel := context.WithCancelCause(ctx)
 	expiry := time.AfterFunc(lockValidity-time.Since(claimed), func() {
-		cancel(&connect.Error{File: l.address, Msg: "cannot renew the lock", Hint: "check the connection to the store"})
+		cancel(&connect.Error{
+			File: l.address, Msg: "cannot renew the lock", Hint: "check the connection to the object store",
+		})
 	})
 	stop, stopped := make(chan struct{}), make(chan struct{})
 	go func() {

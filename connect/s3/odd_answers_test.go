@@ -41,7 +41,7 @@ func clientOf(store scriptedStore, settings map[string]string) *client {
 	return c
 }
 
-// uses lists calls of all the client methods that take a URL.
+// uses lists a sample call for each client method that takes a URL.
 var uses = map[string]func(ctx context.Context, c *client, address string) error{
 	"open": func(ctx context.Context, c *client, a string) error { _, err := c.Open(ctx, a, ""); return err },
 	"list": func(ctx context.Context, c *client, a string) error { _, err := c.List(ctx, a); return err },

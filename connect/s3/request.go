@@ -85,7 +85,7 @@ func (c *client) send(ctx context.Context, r request, to *url.URL, region string
 		q.Header[name] = values
 	}
 	q.Header.Set("User-Agent", "rainsql")
-	q.Header.Set("Accept-Encoding", "identity") // otherwise offsets would refer to compressed bytes
+	q.Header.Set("Accept-Encoding", "identity") // without this header, offsets could refer to compressed bytes
 	sum := sha256.Sum256(r.body)
 	hash := hex.EncodeToString(sum[:])
 	q.Header.Set("X-Amz-Content-Sha256", hash) // the store verifies the body against this hash
@@ -159,8 +159,8 @@ func (c *client) callOnce(ctx context.Context, r request, into any) (http.Header
 	if err != nil {
 		return nil, &external.TemporaryError{Err: err}
 	}
-	// For a slow operation, the store sends status 200, followed by whitespace, before it knows the
-	// outcome.
+	// For a slow operation, the store sends status 200 before it knows the outcome, and then sends
+	// whitespace while it works.
 	text = bytes.TrimSpace(text)
 	head := text[:min(len(text), 1024)]
 	if bytes.Contains(head, []byte("<Error>")) {

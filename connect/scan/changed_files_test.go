@@ -18,8 +18,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// changingFile is a file that may report a size larger than its data. Any read that covers the
-// offset stored in the unreadable field fails. A value of -1 disables this.
+// changingFile is a file that may report a size larger than its data. The field named unreadable
+// holds an offset. Any read that covers that offset fails, unless the offset is -1.
 type changingFile struct {
 	conntest.File
 	size, from, unreadable int64

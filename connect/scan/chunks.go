@@ -24,8 +24,8 @@ type chunkReader struct {
 	src  *Source
 	ctx  context.Context
 	pool *recycle.Pool
-	// budget accounts for memory that can far exceed a normal chunk, namely Format.HeldBytes and
-	// long rows.
+	// budget accounts for allocations that can be much larger than a normal chunk, namely
+	// Format.HeldBytes and long rows.
 	budget    *vec.MeteredAllocator
 	hasBudget bool // false while the file is being sampled, when no memory budget applies
 
@@ -33,8 +33,8 @@ type chunkReader struct {
 	from, end int64          // byte range of the split
 	until     int64          // the split's rows start before this offset
 	pos       int64          // offset of the next byte to process
-	mid       bool           // the pos offset may be in the middle of a row
-	inQuote   bool           // the pos offset is inside quotes
+	mid       bool           // whether the offset in the pos field may be in the middle of a row
+	inQuote   bool           // whether the offset in the pos field is inside quotes
 	counts    connect.Counts // receives the quote and line counts; if nil, the source's counters are used
 	counted   bool           // the counts have been published
 	oriented  bool           // the split's initial quote state is known
@@ -67,7 +67,7 @@ func newChunks(
 		c.pos, c.mid = max(from, s.DataStart), false
 	}
 	if end < s.in.Size() {
-		c.until++ // include a row that starts exactly at the split's end, so the next reader need not look back
+		c.until++ // also read a row that starts exactly at the split's end, so the next reader need not look back
 	}
 	if !s.Probe {
 		Prefetch(s.in, from, end+lookahead)
@@ -187,7 +187,8 @@ func (c *chunkReader) findQuoteState() error {
 	c.linesAt = max(c.from, c.src.DataStart)
 	var before connect.SplitCounts
 	var err error
-	// For the first split, the data that precedes it is small and has already been read.
+	// In the first split, no shared counts are needed, because the preceding data is small and has
+	// already been read.
 	if c.counts != nil && c.from > max(c.src.DataStart, c.src.start.from) {
 		before, err = c.sumBefore()
 		if lines && err == nil {
@@ -276,8 +277,8 @@ func (c *chunkReader) skipChunk(inQuote bool) {
 	c.release()
 }
 
-// drop discards the chunk and continues reading at the given index in it, which is where the next
-// row starts.
+// drop discards the chunk. Reading continues at the given index in the chunk, which is where the
+// next row starts.
 func (c *chunkReader) drop(at int) error {
 	c.pos = c.base + int64(at)
 	if c.wantLines {

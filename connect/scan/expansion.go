@@ -15,14 +15,14 @@ const (
 )
 
 // An Expansion charges decompressed data to the query's memory budget when the data is
-// disproportionately large for the file. A reader is charged only for data beyond both
-// usualCompressionRatio and freeExpansionBytes, so ordinary files are never rejected, however small
-// the budget is. It is safe for concurrent use.
+// disproportionately large for the file. A reader is charged only for data that exceeds both the
+// usualCompressionRatio and the freeExpansionBytes limits. Ordinary files are therefore never
+// rejected, no matter how small the budget is. It is safe for concurrent use.
 type Expansion struct {
 	mu      sync.Mutex
 	budget  *vec.MeteredAllocator
 	bytes   int64
-	retired int64 // how much of the total in bytes DropRetired frees
+	retired int64 // the part of the total, in bytes, that DropRetired will free
 }
 
 // NewExpansion returns an Expansion for one reader of a file. The caller must call Release.

@@ -6,9 +6,9 @@ import (
 	"sync"
 )
 
-// A Slice is an Input in which only the rows that start at or after the offset returned by From are
-// to be read. That offset is a row boundary. Earlier bytes remain readable, for example to get a
-// CSV header.
+// A Slice is an Input of which only a part is to be read. That part consists of the rows that start
+// at or after the offset returned by the From method, which is a row boundary. Earlier bytes remain
+// readable, for example to get a CSV header.
 type Slice interface{ From() int64 }
 
 // LimitInput returns a view of the input that ends at the given offset.

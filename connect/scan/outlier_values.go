@@ -19,8 +19,8 @@ type outlierColumns struct {
 	types []types.Type
 }
 
-// exceptionsOf finds the columns whose outliers could be turned into NULL by a source option. If
-// there are several distinct outliers, the fix requires declaring the column types, which does not
+// exceptionsOf finds the columns whose outliers could be turned into NULL by a source option. If a
+// column has several distinct outliers, the fix requires declaring the column's type. That does not
 // work for non-ISO 8601 dates, so such columns are excluded.
 func exceptionsOf(guesses []infer.ColumnGuess, names []string) *outlierColumns {
 	e := &outlierColumns{one: true}

@@ -2,9 +2,9 @@ package scan
 
 import "os"
 
-// maxReadBytes is the maximum size of one read system call. The Go runtime hands off the P of a
-// thread whose system call lasts more than about 20 µs, which makes goroutines migrate between
-// threads. Megabyte-sized reads slow queries down by about 20%.
+// maxReadBytes is the maximum size of one read system call. The Go runtime hands off a thread's
+// processor (P) if a system call lasts more than about 20 µs, which makes goroutines migrate
+// between threads. Megabyte-sized reads slow queries down by about 20%.
 const maxReadBytes = 128 << 10
 
 // ReadAt is like f.ReadAt, but splits a large read into several system calls.

@@ -13,10 +13,10 @@ import (
 // which quotes and newlines alone do not determine where rows end. If no row is complete, it
 // returns the argument named from.
 //
-// The search starts at the offset named begin. The callback named next receives the unconsumed
-// bytes. It returns the number of bytes that it consumed and the end of the last complete row in
-// them, or 0 if there is no such row. The search stops once the rows reach maxBytes, unless
-// maxBytes is 0.
+// The search starts at the offset in the argument named begin. The callback named next receives the
+// unconsumed bytes. The callback returns the number of bytes that it consumed and the end of the
+// last complete row in them, or 0 if there is no such row. The search stops once the rows reach
+// maxBytes, unless maxBytes is 0.
 func WholeRowsEnd(
 	ctx context.Context, in Input, display string, begin, from, maxBytes int64, next func(data []byte) (pos, end int),
 ) (to int64, err error) {
@@ -144,7 +144,8 @@ func (c *RowEndFinder) lastLine(ctx context.Context, in Input, from, to int64) (
 }
 
 // nextRowEnd returns the end of the row that starts at the given offset, or 0 if the row is
-// incomplete. The argument named at is an offset before which the row is known not to end.
+// incomplete. The caller already knows that the row does not end before the offset in the argument
+// named at.
 func (c *RowEndFinder) nextRowEnd(ctx context.Context, in Input, row, at int64, inside bool) (end int64, err error) {
 	size := in.Size()
 	err = eachPiece(ctx, in, at, min(size, row+MaxRow), func(part []byte) bool {

@@ -15,8 +15,8 @@ type RowFilter interface {
 	FilterRows(texts [][]byte)
 }
 
-// requiredTexts returns substrings such that every row satisfying the scan's conditions contains at
-// least one of them. It returns nil if the conditions imply no such substrings.
+// requiredTexts returns a list of substrings. Every row that satisfies the scan's conditions
+// contains at least one of them. The result is nil if the conditions imply no such substrings.
 func requiredTexts(scan connect.Scan) [][]byte {
 	longest := ""
 	for _, c := range scan.Where {

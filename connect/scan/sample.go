@@ -189,10 +189,10 @@ func (f *Format) guess(
 	return guesses, BytesLoaded(r), nil
 }
 
-// addColumnSample adds the first n values of a column to the guess g. Empty values and NULL
-// markers, even if quoted, are NULL for every type except STRING and do not affect the type. If the
-// argument named check is true, it returns the index of the first row with invalid UTF-8. Otherwise
-// it returns -1.
+// addColumnSample adds the first n values of a column to the guess g. Empty values and NULL markers
+// do not affect the type, even if they are quoted, because they are NULL for every type except
+// STRING. If the argument named check is true, the function returns the index of the first row with
+// invalid UTF-8. Otherwise it returns -1.
 func addColumnSample(g *infer.ColumnGuess, col *array.BinaryView, n int, null []byte, check bool) int {
 	for row := range n {
 		if !col.IsValid(row) {

@@ -62,7 +62,7 @@ type Format struct {
 	Style     *connect.CSVStyle // nil unless the file is CSV with a detected layout
 	DataStart int64             // offset of the first row, after any header
 	Quote     int               // quote byte, or -1; quoted newlines do not end rows
-	Whole     bool              // row boundaries depend on all earlier data, so the file is one split
+	Whole     bool              // set if row boundaries depend on all earlier data; the file is then a single split
 	Values    bool              // same as connect.Reading.Values
 	Policy    connect.OnError
 	Zone      string // time zone for TIMESTAMP values without one; "" means UTC
@@ -90,8 +90,8 @@ type Format struct {
 	// Probe marks a source that only samples the start of a file. It shares no state with other
 	// sources, retains a stream's bytes, and does not close the input.
 	Probe bool
-	// Once marks a sampling source (see Probe) that reads the entire file, and therefore consumes a
-	// stream.
+	// Once is set for a sampling source (see Probe) that reads the entire file. If the file is a
+	// stream, such a source consumes it.
 	Once bool
 	// HeldBytes is the memory retained by the input, such as the tables of a workbook. It counts
 	// against the query's budget while the file is read.
@@ -254,7 +254,8 @@ func (s *Source) Open(ctx context.Context, split connect.Split, scan connect.Sca
 		}
 	}
 	if in, ok := s.in.(interface{ Interrupt() }); ok && size < 0 {
-		context.AfterFunc(ctx, in.Interrupt) // otherwise a read from an idle pipe would outlive the query
+		// without this, a read from an idle pipe would still block after the query has ended
+		context.AfterFunc(ctx, in.Interrupt)
 	}
 	return newReader(ctx, s, split, end, scan)
 }

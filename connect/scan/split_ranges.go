@@ -17,8 +17,8 @@ type splitRanges struct {
 	pending []learnedRange
 }
 
-// A learnedRange is the value range of a split. The split's last row may be incomplete, because the
-// file may have grown since the range was computed.
+// A learnedRange is the value range of a split. The range may be based on an incomplete last row,
+// because the file may have grown since the range was computed.
 type learnedRange struct {
 	split       connect.Split
 	key         string

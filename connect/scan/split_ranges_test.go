@@ -7,8 +7,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// The ranges of the splits that the last row spans are cached only after a later row has started,
-// because the last row may get longer as the file grows.
+// The last row of a file may get longer as the file grows. The ranges of the splits that contain it
+// are therefore cached only after a later row has started.
 func TestLastRowMayGrow(t *testing.T) {
 	s := &Source{Format: Format{Schema: types.Schema{{Name: "t", Type: types.INT}}}}
 	s.ranges.known = connect.NewSplitRanges()

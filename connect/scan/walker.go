@@ -33,7 +33,7 @@ type Walker interface {
 	// are valid.
 	Rows(out *column.Spans, max, limit int) (more bool, err error)
 	// Count counts the complete rows that start before the limit offset. Malformed rows that were
-	// skipped or padded are counted in the Spans argument.
+	// skipped or padded are counted in the fields of the out argument.
 	Count(out *column.Spans, limit int) (rows int, err error)
 	// At returns the start of the first row not yet returned.
 	At() int

@@ -31,8 +31,8 @@ func TestWholeRowsEnd(t *testing.T) {
 	gone := errors.New("the caller has gone")
 	for name, tc := range map[string]struct {
 		size, readable, begin, from, maxBytes int64
-		// The left field is the number of bytes of an incomplete row at the end of each chunk. The
-		// open field is how many of those bytes are consumed.
+		// The field named left is the number of bytes that belong to an incomplete row at the end
+		// of each chunk. The field named open is how many of those bytes are consumed.
 		left, open int
 		want       int64
 		pieces     []int64

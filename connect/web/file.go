@@ -34,7 +34,7 @@ func (f *file) get(ctx context.Context, off, end int64, version string) (*http.R
 		return nil, err
 	}
 	r.Header.Set("User-Agent", "rainsql")
-	r.Header.Set("Accept-Encoding", "identity") // otherwise offsets would refer to compressed bytes
+	r.Header.Set("Accept-Encoding", "identity") // without this header, offsets could refer to compressed bytes
 	if end >= 0 {
 		r.Header.Set("Range", fmt.Sprintf("bytes=%d-%d", off, end-1))
 	}

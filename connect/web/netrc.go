@@ -30,7 +30,7 @@ func readNetrc(getenv func(string) string) []netrcLogin {
 // parseNetrc returns the entries in the order they should be tried, with the default entry last.
 func parseNetrc(text string) []netrcLogin {
 	var named, fallback []netrcLogin
-	entry := &netrcLogin{} // a dummy entry absorbs any values before the first real one
+	entry := &netrcLogin{} // a dummy entry receives any values that come before the first real entry
 	for s := netrcScanner(strings.ReplaceAll(text, "\r\n", "\n")); s != ""; {
 		switch word := s.next(); strings.ToLower(word) {
 		case "machine":

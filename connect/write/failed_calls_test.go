@@ -149,7 +149,7 @@ func TestFailedCalls(t *testing.T) {
 }
 
 // TestLastRowsOfTask ends a task without calling EndSplit, in a process that does not own the first
-// piece of the file. The task's rows must be written, or an error returned.
+// piece of the file. Either the task's rows must be written, or an error must be returned.
 func TestLastRowsOfTask(t *testing.T) {
 	b := array.NewInt64Builder(memory.DefaultAllocator)
 	b.Append(7)

@@ -26,13 +26,13 @@ const maxWaitingText = 16 << 20
 // each piece are always in order.
 type orderedPieces struct {
 	*begunPieces
-	maxHeld int // maxWaitingText, except in tests
+	maxHeld int // the buffer limit, which is maxWaitingText except in tests
 
 	mu      sync.Mutex
 	moved   sync.Cond
 	reached map[int]int        // for each running task, the lowest split for which it may still produce output
 	pending map[int]*splitText // unwritten output by split
-	loose   splitTexts         // splits without a piece; may include stale entries
+	loose   splitTexts         // splits that do not belong to a piece yet; may include stale entries
 	growing map[int]*piece     // open pieces, by the next split they expect
 	toEnd   []*piece           // pieces waiting for their End call
 	held    int                // bytes of pending output
@@ -52,7 +52,7 @@ type splitText struct {
 // isReady reports whether the split has data to write or has ended.
 func (r *splitText) isReady() bool { return len(r.texts) > 0 || r.ended }
 
-// A piece tracks a Piece that is still being extended.
+// A piece tracks an output Piece that is still being extended.
 type piece struct {
 	out  Piece // nil until the first write
 	from int   // first split in the piece

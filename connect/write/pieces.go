@@ -22,8 +22,8 @@ type Pieces struct {
 	// First is the first piece of the file, which holds any header. It is nil if another process
 	// owns that piece.
 	First Piece
-	// Begin creates a piece. In the file, these pieces come after the First piece, in the order of
-	// their place arguments, which start at 0.
+	// Begin creates a piece. In the file, these pieces come after the piece in the First field. The
+	// argument named place determines their order and starts at 0.
 	Begin func(place int64) (Piece, error)
 }
 
@@ -41,7 +41,7 @@ func NewJoint(p Pieces, sharing connect.Sharing, tasks []int) connect.JointTarge
 type begunPieces struct {
 	Pieces
 	mu  sync.Mutex
-	all []Piece // all pieces except First
+	all []Piece // all pieces except the first one
 }
 
 func (m *begunPieces) begin(place int64) (Piece, error) {

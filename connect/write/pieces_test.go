@@ -268,7 +268,8 @@ func TestPiecesInOrder(t *testing.T) {
 	}
 }
 
-// TestOnePiece checks that a single process writes a single piece if no task falls far behind.
+// TestOnePiece checks that a single process writes only one piece as long as none of its tasks
+// falls far behind.
 func TestOnePiece(t *testing.T) {
 	s, want := sourceOf(rand.New(rand.NewPCG(1, 1)), 200, 2000)
 	d := &disk{room: 1 << 30}
@@ -336,7 +337,8 @@ func TestLongRowsLetGo(t *testing.T) {
 	}
 }
 
-// TestFewPieces checks that a process writes one piece per run of splits, not one per split.
+// TestFewPieces checks that a process writes one piece for each range of consecutive splits, not
+// one per split.
 func TestFewPieces(t *testing.T) {
 	s, want := sourceOf(rand.New(rand.NewPCG(1, 1)), 480, 2000)
 	s.atOne = 16

@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// unorderedPieces writes a file whose row order does not matter. Each task writes its own piece.
-// Output that is too short for a piece goes to a shared piece.
+// unorderedPieces writes a file whose row order does not matter. Each task writes its own piece. If
+// a task's output is too short to justify a separate piece, it goes to a shared piece.
 type unorderedPieces struct {
 	*begunPieces
 	place int64 // position of the shared piece within the file
@@ -93,7 +93,8 @@ func (*unorderedTask) EndSplit(int) error { return nil }
 // End implements connect.TaskTarget.
 func (t *unorderedTask) End() error {
 	rest := t.buf
-	if t.buf = nil; t.out != nil && t.out != t.u.First { // the First piece stays open for the other tasks' leftovers
+	// the first piece stays open for the leftover output of the other tasks
+	if t.buf = nil; t.out != nil && t.out != t.u.First {
 		if _, err := t.out.Write(rest); err != nil {
 			return err
 		}

@@ -44,7 +44,7 @@ func (w *workbook) cellOf(cellType string, style int, c content) (cell, error) {
 	}
 	switch {
 	case c.inline && (cellType == "inlineStr" || c.value == ""):
-		// Some writers also add a <v> element with a different value.
+		// Use the inline text, because some writers also add a <v> element with a different value.
 		c.value, cellType = c.text, "str"
 	case cellType != "str" && cellType != "inlineStr":
 		c.value = strings.TrimSpace(c.value)

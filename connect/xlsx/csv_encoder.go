@@ -5,8 +5,9 @@ import (
 	"io"
 )
 
-// escapedNewline replaces a newline within a cell, so that line numbers equal row numbers. The
-// quotes make the CSV reader call unescapeField, and the last byte never occurs in UTF-8.
+// escapedNewline is the replacement for a newline within a cell, which keeps line numbers equal to
+// row numbers. Its quotes make the CSV reader call unescapeField. Its last byte never occurs in
+// valid UTF-8.
 const escapedNewline = "\"\"\xFF"
 
 // csvEncoder performs the second pass over a sheet. It generates CSV text in the form that
@@ -67,7 +68,7 @@ func (e *csvEncoder) encode(r row) {
 }
 
 // appendField appends a cell as a CSV field. Text is quoted, and each line feed in it is replaced
-// by the newline argument.
+// by the string in the argument named newline.
 func appendField(dst []byte, c cell, newline string) []byte {
 	if !c.isText() {
 		return append(dst, c.text...)

@@ -84,7 +84,8 @@ const maxClockDays = 366
 // result is false if the number is out of range. Excel treats 1900 as a leap year, so January and
 // February 1900 are off by one day.
 func (k dateKind) format(days float64, since1904 bool, unit time.Duration) (text string, ok bool) {
-	first, end := time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC), 2_958_466.0 // the range ends at the year 10000
+	// the supported range ends at the year 10000
+	first, end := time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC), 2_958_466.0
 	switch {
 	case since1904:
 		first, end = time.Date(1904, 1, 1, 0, 0, 0, 0, time.UTC), end-1462

@@ -57,7 +57,7 @@ type tokenLimiter struct {
 	offset   int64
 	start    int64 // offset of the current token
 	previous byte
-	inTag    bool // tags have a lower limit because attributes use much more memory
+	inTag    bool // set inside a tag; tags have a lower limit because attributes use much more memory
 }
 
 // ReadByte implements io.ByteReader.
@@ -84,7 +84,7 @@ func longTagError() error {
 }
 
 func longTextError() error {
-	return limitError("a cell or other text is longer than %d MB", maxRowBytes>>20)
+	return limitError("a cell value or other XML text is longer than %d MB", maxRowBytes>>20)
 }
 
 // nextStart returns the local name of the next start element.

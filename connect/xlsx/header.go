@@ -60,8 +60,8 @@ func (t *table) findHeader(head []row, o connect.Options, ours bool) {
 }
 
 // isCertainHeader reports whether the cell kinds identify row r as the header, even if its names
-// look like numbers. This is the case if all of its cells are text and some column below it has
-// values but no text.
+// look like numbers. This is the case if all cells of the row are text, and at least one column has
+// only non-text values below the row.
 func (t *table) isCertainHeader(r row, below []row) bool {
 	certain := false
 	for column := t.columns.from; column < t.columns.to; column++ {
@@ -76,8 +76,8 @@ func (t *table) isCertainHeader(r row, below []row) bool {
 }
 
 // headText returns the first rows as CSV, with line numbers that match the row numbers. If
-// shortTitles is set, leading rows that have only their first cell are not padded, which marks them
-// as titles.
+// shortTitles is set, a leading row in which only the first cell has a value is not padded with
+// delimiters, so that it is recognized as a title.
 func (t *table) headText(head []row, shortTitles bool) (lines []byte) {
 	shortTitles = shortTitles && t.columns.width() > 2
 	line := 0

@@ -175,8 +175,8 @@ func (r *partReader) Read(p []byte) (int, error) {
 	return r.ReadCloser.Read(p)
 }
 
-// tableDecoder limits the size of a part that is decoded as a whole, by counting the elements that
-// readIndex retains.
+// tableDecoder limits the size of a workbook part that is decoded all at once. It does so by
+// counting the elements that readIndex retains.
 type tableDecoder struct {
 	*decoder
 	part  string

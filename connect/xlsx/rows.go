@@ -114,7 +114,7 @@ func (r *rows) readCells() error {
 		if bytes += len(value.text); bytes > maxRowBytes {
 			return limitError("a row is longer than %d MB", maxRowBytes>>20)
 		}
-		if column >= scan.MaxColumns { // a cell without a reference is not limited to maxColumns
+		if column >= scan.MaxColumns { // a cell without a reference has not been checked against maxColumns
 			return scan.TooManyColumns()
 		}
 		for len(cells) <= column {

@@ -15,15 +15,17 @@ import (
 
 // sharedStrings is the table of strings that cells refer to by index. A workbook is opened during
 // planning, before there is a memory budget, so only the first maxSharedInMemory bytes stay in
-// memory. Writers number strings in order of first use, so the frequent ones tend to be in memory.
+// memory. Writers number strings in order of first use, so frequently used strings tend to be in
+// memory.
 type sharedStrings struct {
 	count    int
 	bytes    int // total size of all strings, including stringOverhead
 	inMemory []string
 	held     int // size of inMemory in bytes
 
-	// The texts file holds the strings that are not in memory, concatenated. The offsets file holds
-	// the offset of each of those strings as a uint32. Both are nil until needed.
+	// The file named texts holds the concatenated strings that are not in memory. The file named
+	// offsets holds the offset of each of those strings as a uint32. Both fields are nil until they
+	// are needed.
 	texts, offsets *tempFile
 }
 
@@ -60,8 +62,8 @@ func (s *sharedStrings) addOffset() error {
 	return tempFileError(err)
 }
 
-// finish completes the table. It must be called after the last call to the add method and before
-// the first call to the at method.
+// finish completes the table. It must be called after the last string has been added and before the
+// first string is looked up.
 func (s *sharedStrings) finish() error {
 	if s.texts == nil {
 		return nil

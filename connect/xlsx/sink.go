@@ -19,7 +19,7 @@ import (
 
 // Excel's limits. Excel rejects or truncates a file that exceeds them.
 const (
-	maxRows            = 1 << 20 // including the header
+	maxRows            = 1 << 20 // this count includes the header row
 	maxCellLength      = 32_767  // in UTF-16 code units
 	maxSheetNameLength = 31
 )

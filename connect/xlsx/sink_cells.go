@@ -170,7 +170,8 @@ func appendEscaped(dst, v []byte) []byte {
 }
 
 // startsEscape reports whether a reader could mistake the start of v for an escape. It does not
-// check for the closing underscore, because that could come from the escape of the next character.
+// check for the closing underscore, because that underscore could be produced by escaping the next
+// character.
 func startsEscape(v []byte) bool {
 	if len(v) < escapeLength || v[1] != 'x' {
 		return false

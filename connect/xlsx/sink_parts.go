@@ -17,8 +17,8 @@ const (
 	sheetPart         = "xl/worksheets/sheet1.xml"
 )
 
-// The cell styles of a written workbook. The reader relies on the numbers of headerStyle and
-// textStyle.
+// These are the cell styles of a written workbook. The reader depends on the numeric values of
+// headerStyle and textStyle.
 const (
 	generalStyle = iota
 	headerStyle

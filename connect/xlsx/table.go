@@ -130,8 +130,8 @@ func (t *table) measure(r row) (bytes int) {
 }
 
 // addHead adds the data rows that were buffered for header detection to the type guesses. The later
-// rows of the sheet have already been added, so their guesses are merged in afterward to preserve
-// the row order.
+// rows of the sheet have already been added, so the guesses for those rows are merged in last,
+// which preserves the row order.
 func (t *table) addHead(head []row) {
 	later := t.guesses
 	t.guesses = make([]infer.ColumnGuess, max(t.columns.to, len(later)))

@@ -51,9 +51,9 @@ type workbook struct {
 	dates      []dateKind // indexed by style
 	from1904   bool       // dates count from 1904 instead of 1900
 
-	// The ours field is set if this package's Sink wrote the file and no other program has saved it
-	// since. In that case, blank rows are rows of NULLs, styles identify the header and STRING
-	// values, and timestamps have microsecond precision.
+	// The field named ours is set if this package's Sink wrote the file and no other program has
+	// saved it since. In that case, blank rows are rows of NULLs, styles identify the header and
+	// STRING values, and timestamps have microsecond precision.
 	ours bool
 
 	tableBytes int // estimated memory used by the sheets and dates fields

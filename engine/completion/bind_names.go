@@ -110,7 +110,7 @@ func (c *completer) parseWholeVerbs(p complete.Pipeline) *ast.Pipeline {
 	if pipe == nil {
 		return none
 	}
-	if p.Select { // a SELECT list would hide columns
+	if p.Select { // omit the SELECT list, which would hide columns
 		pipe.Verbs = slices.DeleteFunc(pipe.Verbs, func(v ast.Verb) bool { _, ok := v.(*ast.Select); return ok })
 	}
 	if p.Join {
@@ -129,8 +129,8 @@ func completeJoin(pipe *ast.Pipeline) {
 	}
 }
 
-// anySelect is the placeholder text that replaces a SELECT clause that precedes FROM. The original
-// clause is always at least this long.
+// anySelect is placeholder text for a SELECT clause that comes before FROM. The original clause is
+// always at least as long as the placeholder.
 const anySelect = "SELECT*"
 
 // blankOthers returns a copy of the text in which everything outside the kept ranges of a pipeline

@@ -46,7 +46,7 @@ type Session struct {
 	Env              analyze.Env // names defined in the session
 	Params, Settings map[string]string
 	Store            *places.Store
-	// Creates a catalog and its opener; completion closes the opener.
+	// Catalog creates a catalog and its opener. The completion code closes the opener.
 	Catalog func() (analyze.Catalog, *places.SessionOpener)
 	Cache   *FileCache              // shared between completions
 	Reserve func(bytes int64) error // see analyze.Analyzer.Reserve

@@ -313,7 +313,7 @@ func TestCompletionLeavesNoTrace(t *testing.T) {
 	}
 }
 
-// Completed file and column names are valid in a query, whatever characters they contain.
+// A completed file or column name is valid in a query, regardless of which characters it contains.
 func TestCompletedNamesAreRead(t *testing.T) {
 	ctx := context.Background()
 	e := completionEngine(t)

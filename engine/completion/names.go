@@ -105,8 +105,8 @@ func (c *completer) addFields(t types.Type, path []string) {
 	}
 }
 
-// innermostElement strips all list levels from type t. This is needed because l.name refers to a
-// field of the elements of the list l.
+// innermostElement strips all list levels from type t. This is needed because for a list column l,
+// the expression l.name refers to a field of the list's elements.
 func innermostElement(t types.Type) types.Type {
 	for t.Kind == types.List {
 		t = *t.Elem

@@ -39,7 +39,8 @@ func (c *completer) addOptions() {
 		complete.OfSource: analyze.OptionsOf(c.want.Path, false), complete.OfSink: analyze.OptionsOf(c.want.Path, true),
 		complete.OfProgram: analyze.ProgramOptions(), complete.OfExplain: {"format"},
 	}[c.want.Use]
-	// An option name is always followed by "=". This includes null, which is a keyword elsewhere.
+	// An option name is always followed by "=". This also applies to the option named null,
+	// although that word is a keyword elsewhere.
 	equals := !strings.HasPrefix(strings.TrimLeft(c.text[c.want.To:], " \t"), "=")
 	for _, name := range names {
 		if !c.matchesTyped(name) {
@@ -77,9 +78,10 @@ var optionDetails = map[string]string{
 	"partition_by":    "write one file per value of these columns, as in 'out/{country}.csv'",
 	"key":             "columns that identify a row",
 	"start":           "earliest, latest, group, a timestamp, or offsets such as '0:15,1:20'",
-	"group":           "Kafka consumer group that receives the progress", "registry": "URL of the schema registry",
-	"on_data_loss": "fail or skip if Kafka has deleted unread messages", "query": "SQL query for PostgreSQL to run",
-	"parallel": "whether to read over several connections", "publication": "existing PostgreSQL publication to use",
+	"group":           "Kafka consumer group to report offsets to", "registry": "URL of the schema registry",
+	"on_data_loss": "what to do if Kafka has deleted unread messages: fail or skip",
+	"query":        "SQL query for PostgreSQL to run",
+	"parallel":     "whether to read over several connections", "publication": "existing PostgreSQL publication to use",
 	"timeout": "how long the program may go without reading or writing, such as 30s",
 }
 

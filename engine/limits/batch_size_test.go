@@ -23,8 +23,8 @@ func (m *batchMeter) Write(cols []arrow.Array, rows int) error {
 	return m.rowCounter.Write(cols, rows)
 }
 
-// Batches between operators do not count against any memory limit, so every operator must emit wide
-// rows in short batches.
+// Batches between operators do not count against any memory limit. Every operator must therefore
+// emit fewer rows per batch if the rows are wide.
 func TestWideRowsComeInShortBatches(t *testing.T) {
 	const rows, columns, most = 2000, 256, 1024
 	s := newSession(t, engine.Config{})

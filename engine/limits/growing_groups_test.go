@@ -62,7 +62,7 @@ func TestGrowingGroupsMatchUnlimitedRun(t *testing.T) {
 }
 
 func TestGrowingKeptValues(t *testing.T) {
-	// The value of each of 50,000 groups grows from 0 to 280 bytes.
+	// There are 50,000 groups, and the value of each group grows from 0 to 280 bytes.
 	const query = "FROM range(400000) AGGREGATE arg_max(repeat('x', value // 50000 * 40), value) AS s BY value % 50000 AS g " +
 		"AGGREGATE count(*) AS n, min(length(s)) AS l"
 	if got := runWithLimit(t, 12_000_000, query); got != "n,l\n50000,280\n" {

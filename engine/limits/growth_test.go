@@ -13,14 +13,14 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// givenText and givenList are the arguments of the calls in the modest table.
+// givenText and givenList are the arguments of the calls in the table named modest.
 const (
 	givenText = "repeat('Köln ', 100000)"
 	givenList = "range(100000)"
 )
 
-// modest lists one call for each function that returns a string or list that is either tiny or no
-// larger than its input.
+// modest lists the functions that return a string or list whose size is either tiny or no larger
+// than the input. It has one sample call for each function.
 var modest = map[string]string{
 	"arg_max": "list_aggregate(" + givenList + ", 'max')", "arg_min": "list_aggregate(" + givenList + ", 'min')",
 	"array_pop_back": "array_pop_back(" + givenList + ")", "array_pop_front": "array_pop_front(" + givenList + ")",
@@ -73,7 +73,7 @@ func grows(f expr.Function) bool {
 
 // A function whose result can be larger than its input reserves the memory before allocating it.
 func TestGrowingFunctions(t *testing.T) {
-	const most = 250 << 20 // limit on the total bytes allocated, including garbage, which bounds the peak usage
+	const most = 250 << 20 // limit on the total bytes allocated, including garbage; this also bounds the peak usage
 	cfg := engine.Config{Parallelism: 1, MemoryLimit: 100_000_000}
 	for _, f := range expr.Functions() {
 		if !grows(f) {
@@ -133,8 +133,8 @@ func checkModest(t *testing.T, cfg engine.Config, f expr.Function) {
 	}
 }
 
-// Many rows can share one 1 MB string. Operators that copy it per row must reserve the memory or
-// work one row at a time.
+// Many rows can share one 1 MB string. An operator that copies the string for each row must either
+// reserve the memory or process one row at a time.
 func TestSharedText(t *testing.T) {
 	const most, source = 350 << 20, "FROM range(1000) TRANSFORM repeat('x', 1000000) AS t, value AS v "
 	for src, want := range map[string]string{

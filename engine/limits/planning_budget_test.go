@@ -122,8 +122,8 @@ func TestOnPlanning(t *testing.T) {
 			return task.RunGraph(ctx, g, rt, stats)
 		},
 	})
-	// The second statement is bound after the first phases have ended and their contexts are
-	// canceled.
+	// The second statement is bound after the first planning phases have ended and their contexts
+	// have been canceled.
 	text := "SELECT 'https://u:secret@h/' AS a INTO 't.csv'; FROM 't.csv';" + expand(" SELECT 1 IN («#|,»)", 5000)
 	if rows, err := runScript(t.Context(), s, text); err != nil || rows != 2 {
 		t.Fatalf("%d rows, %v", rows, err)

@@ -141,7 +141,7 @@ func allocatedBy(f func()) float64 {
 	return float64(after.TotalAlloc - before.TotalAlloc)
 }
 
-// A script ten times as long may allocate at most fifteen times as much memory.
+// If a script is ten times as long, planning it may allocate at most fifteen times as much memory.
 func TestPlanningGrowsLinearly(t *testing.T) {
 	for _, q := range growingQueries {
 		t.Run(q.name, func(t *testing.T) {

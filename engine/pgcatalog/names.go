@@ -28,7 +28,8 @@ func keywordRows(*session) (rows []row) {
 	return rows
 }
 
-// sqlNames maps type OIDs to their SQL names if they differ from the names in pg_type.
+// sqlNames maps type OIDs to SQL names, for the types whose SQL name differs from their name in
+// pg_type.
 var sqlNames = map[int64]string{
 	16: "boolean", 17: "bytea", 18: `"char"`, 19: "name", 20: "bigint", 21: "smallint", 23: "integer", 25: "text",
 	114: "json", 700: "real", 701: "double precision",

@@ -33,7 +33,7 @@ var typeRows = sync.OnceValue(func() (rows []row) {
 	return rows
 })
 
-// functionRows are the rows of pg_proc: the functions that pg_type refers to.
+// functionRows are the rows of pg_proc. They describe the functions that pg_type refers to.
 var functionRows = sync.OnceValue(func() (rows []row) {
 	for f := range records(functionsText) {
 		rows = append(rows, row{
@@ -80,7 +80,7 @@ func TypeOID(t types.Type) (oid int64, length, modifier int) {
 	case types.Json, types.Struct:
 		return 114, -1, -1
 	case types.List:
-		if t.Elem.IsNested() { // nested lists may be ragged, unlike PostgreSQL arrays
+		if t.Elem.IsNested() { // nested lists may have unequal lengths, which PostgreSQL arrays cannot
 			return 114, -1, -1
 		}
 		elem, _, modifier := TypeOID(*t.Elem)

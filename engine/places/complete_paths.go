@@ -155,7 +155,8 @@ func (c *NameCache) externalEntries(ctx context.Context, s *Store, q NameSearch,
 }
 
 // Peek returns an error if describing a table would have a side effect, such as consuming a pipe or
-// creating the store. It returns the file's attributes if they are cheap to get, and nil otherwise.
+// creating the store. Otherwise, it returns the file's attributes, or nil if they are expensive to
+// get.
 func (s *Store) Peek(path string) (fs.FileInfo, error) {
 	if d := registry.Lookup(path); d != registry.Disk {
 		if d.Files && !s.Exists() {
@@ -192,7 +193,7 @@ func (h *SessionOpener) FirstMatch(ctx context.Context, pattern string) (string,
 	if len(names) == 0 {
 		return "", errors.Join(err, fs.ErrNotExist)
 	}
-	if connect.HasPattern(names[0]) { // this name would be interpreted as a glob in turn
+	if connect.HasPattern(names[0]) { // this file name would itself be interpreted as a glob
 		return "", PatternError(names[0])
 	}
 	return names[0], nil

@@ -125,7 +125,7 @@ func (f labelledFile) encoding() string {
 		text = text[:len(text)-1] // the prefix may end in the middle of a character
 	}
 	isASCII := !slices.ContainsFunc(text, func(c byte) bool { return c >= utf8.RuneSelf })
-	// These two encodings are detected anyway.
+	// These two encodings are detected automatically anyway.
 	if utf8.Valid(text) && (!isASCII || name == "latin1" || name == "windows-1252") {
 		return ""
 	}
@@ -155,8 +155,8 @@ func (f labelledFile) namesNextPage(in scan.Input) bool {
 	}
 	text, whole := f.head, len(f.head) < labelHeadBytes
 	if !whole {
-		// Avoid blocking on an endless JSON Lines stream. In such a stream, the first value ends
-		// within the bytes already read.
+		// Check the bytes that were already read first, to avoid blocking on an endless JSON Lines
+		// stream. In such a stream, the first value ends within those bytes.
 		if err := json.NewDecoder(bytes.NewReader(text)).Decode(new(json.RawMessage)); !errors.Is(err,
 			io.ErrUnexpectedEOF) {
 			return false

@@ -24,7 +24,7 @@ type ExternalPlace struct {
 	seen    *Versions            // the file versions that the query reads
 	ahead   *externalPrefetcher  // opens upcoming files in the background; may be nil
 	batch   *externalTransaction // collects written files; nil if writing is not allowed
-	upsert  bool                 // files are rewritten, keeping their existing rows
+	upsert  bool                 // if set, files are rewritten and keep their existing rows
 
 	upserted *connect.Options // see SessionOpener.UpsertScan
 }
@@ -77,8 +77,8 @@ func (p ExternalPlace) Glob(pattern string) ([]string, error) {
 	return p.seen.recordMatches(pattern, names), nil
 }
 
-// Exists implements Place. It always returns false, to avoid a request. A file whose name looks
-// like a glob is found by the Glob method instead.
+// Exists implements Place. It always returns false, to avoid sending a request. A file whose name
+// looks like a glob is found by the Glob method instead.
 func (ExternalPlace) Exists(string) bool { return false }
 
 // MissingFileError implements Place. It suggests a similarly named file in the same directory.

@@ -15,15 +15,15 @@ type externalPrefetcher struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	names  []string
-	at     map[string]int // index in the names slice, keyed by URL
+	at     map[string]int // maps each URL to its index in the names slice
 
 	mu    sync.Mutex
 	ahead map[string]*openingFile
 	work  sync.WaitGroup
 }
 
-// An openingFile is a file that is being opened. Its file and err fields are valid once the done
-// channel is closed.
+// An openingFile is a file that is being opened. Its file and err fields are valid once the channel
+// named done is closed.
 type openingFile struct {
 	done chan struct{}
 	file *external.File

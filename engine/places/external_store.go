@@ -33,7 +33,7 @@ func (s *Store) CheckFollow(address string) error {
 }
 
 // OpenExternal returns a function that opens the given remote files at their listed versions.
-// Opening one file prefetches the next ones. The caller must call the returned end function.
+// Opening one file prefetches the next ones. The caller must call the returned cleanup function.
 func (s *Store) OpenExternal(
 	ctx context.Context, files []external.FileInfo,
 ) (open func(address string) (scan.Input, error), end func() error, err error) {

@@ -86,7 +86,8 @@ func (c *ExternalClients) find(url string) (external.System, external.Client, er
 	d, err := c.allowedDriver(url)
 	if err == nil && d.FileSystem == nil {
 		err = &connect.Error{
-			File: secrets.Mask(url), Msg: "is not a file", Hint: "use it after FROM or INTO in a query",
+			File: secrets.Mask(url), Msg: "is not a file",
+			Hint: "this URL can be used only after FROM or INTO in a query",
 		}
 	}
 	if err != nil {
@@ -122,7 +123,8 @@ func (c *ExternalClients) Create(ctx context.Context, address string) (external.
 		}
 	}
 	// The new content may be derived from the existing object, so make the write conditional on
-	// that object's version. If the object is unreadable, the content cannot depend on it.
+	// that object's version. If the object is unreadable, the content cannot have been derived from
+	// it.
 	old, openErr := client.Open(ctx, address, "")
 	if openErr == nil && old.Rest != nil {
 		openErr = old.Rest.Close()

@@ -94,9 +94,9 @@ type externalTarget struct {
 	replaces external.Output // the interim version that the query publishes before this one, or nil
 }
 
-// publish makes the file visible. If the query has read the file, the write is conditional on that
-// version. If an upsert found no file, the write is conditional on its absence. A failed condition
-// causes the query to be retried.
+// publish makes the file visible. If the query has read the file, the write is conditional on the
+// version that was read. If an upsert found no file, the write is conditional on the file still
+// being absent. A failed condition causes the query to be retried.
 func (t externalTarget) publish() error {
 	if interim, ok := t.replaces.(external.VersionedOutput); ok {
 		version, err := interim.CommittedVersion()

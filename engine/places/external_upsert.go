@@ -36,7 +36,7 @@ type externalUpsert struct {
 	*partition.Sink
 	upsert
 	place   ExternalPlace
-	old     *oldRows // nil if at most one object has rows, in which case that object is simply written last
+	old     *oldRows // nil if at most one object has rows; that object is then simply written last
 	keys    []int    // positions of the key columns in the schema
 	objects []*upsertedObject
 }
@@ -69,7 +69,9 @@ type upsertedObject struct {
 	connect.Sink
 	table   *externalUpsert
 	address string
-	oldKeys []uint64     // sorted hashes; a collision can cause an unsafe order, but not a wrong result
+	// sorted key hashes; a collision can make the write order unsafe, but cannot cause a wrong
+	// result
+	oldKeys []uint64
 	kept    []bool       // for each entry in oldKeys, whether the final version still contains that key
 	gained  connect.Sink // the interim version; nil until the object gains a key
 
@@ -238,7 +240,7 @@ func (s *externalUpsert) orderWrites() ([]externalTarget, error) {
 // Abort implements connect.Sink.
 func (s *externalUpsert) Abort() error { return errors.Join(s.Sink.Abort(), s.old.close()) }
 
-// lock excludes other upserts and checks that the table has not changed since the query read it.
+// lock locks out other upserts and checks that the table has not changed since the query read it.
 // The returned context is canceled if the lock is lost.
 func (s *externalUpsert) lock() (held context.Context, unlock func(), err error) {
 	p := s.place
@@ -267,8 +269,8 @@ func (s *externalUpsert) lock() (held context.Context, unlock func(), err error)
 }
 
 // incompleteError describes the state of the table after a failed write. It does not wrap the
-// cause, because the query must not be retried automatically: its input may depend on objects that
-// it has already replaced.
+// cause, because the query must not be retried automatically. The query's input may depend on
+// objects that it has already replaced.
 func (s *externalUpsert) incompleteError(cause error, written []string) error {
 	return fmt.Errorf("%s: the upsert into %s is incomplete. No rows were lost, but rows that moved between "+
 		"partitions may be duplicated. Run the same statement again to complete it, "+

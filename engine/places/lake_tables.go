@@ -46,8 +46,8 @@ func (t lakeTable) existsIn(p Place) bool {
 }
 
 // lakeNotice returns a warning if any files matched by a glob belong to a Delta Lake or Iceberg
-// table. Such tables retain files with deleted rows, and only the table's metadata identifies those
-// files.
+// table. Such tables retain obsolete files that contain deleted rows, and only the table's metadata
+// identifies those files.
 func lakeNotice(p Place, files []string) string {
 	candidates := lakeCandidates(files)
 	if _, local := p.(Local); !local {

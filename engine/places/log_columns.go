@@ -24,13 +24,13 @@ func isDerivedColumn(column string) bool { return slices.Contains(derivedColumns
 
 // A logColumnBuilder computes the derived columns of a scan.
 type logColumnBuilder struct {
-	from   []connect.Column // the message and fields columns
+	from   []connect.Column // the two stored columns, named message and fields
 	wanted []string         // for each scan column, the name of the derived column, or "" if it is not derived
 	log    string           // default service name
-	access bool             // some requested column needs access log parsing
+	access bool             // set if any requested column requires parsing the line as an access log
 }
 
-// newLogColumnBuilder returns nil if the scan has no derived columns.
+// newLogColumnBuilder returns a builder for a scan, or nil if the scan has no derived columns.
 func newLogColumnBuilder(schema types.Schema, scan connect.Scan, log string) *logColumnBuilder {
 	m := &logColumnBuilder{log: serviceOf(log), wanted: make([]string, len(scan.Columns))}
 	found := false
@@ -68,8 +68,8 @@ func serviceOf(log string) string {
 }
 
 // fill computes the derived columns and stores them in the slice named all. The slice named have
-// holds the columns that were read, the last two of which are message and fields. It releases those
-// two columns and returns the others.
+// holds the columns that were read. Its last two elements are the columns named message and fields.
+// The method releases those two columns and returns the others.
 func (m *logColumnBuilder) fill(alloc memory.Allocator, rows int, have, all []arrow.Array) []arrow.Array {
 	last := len(have) - len(m.from)
 	message, fields := vec.Strings(have[last]), vec.Strings(have[last+1])

@@ -33,16 +33,17 @@ func openFile(ctx context.Context, p Place, path, display string, o connect.Opti
 }
 
 // A logSource is a file of shipped log lines. Some columns are constants taken from the file's
-// name. Others are derived from the lines at read time, so that they also exist for lines shipped
-// by earlier releases. It implements connect.CountingSource.
+// name. Other columns are derived from the lines at read time, so that they also exist for lines
+// shipped by earlier releases. It implements connect.CountingSource.
 type logSource struct {
 	connect.Source
 	log         string
 	nameColumns map[string]string // values from the file name, by column
 }
 
-// withoutNameColumns returns the part of a scan that must be read from the file's contents. For
-// each scan column, it also returns the value from the file's name, or nil.
+// withoutNameColumns returns the part of a scan that must be read from the file's contents. It also
+// returns a list with one entry per scan column: the column's value if it comes from the file's
+// name, and nil otherwise.
 func (s *logSource) withoutNameColumns(scan connect.Scan) (connect.Scan, []*string) {
 	schema := s.Schema()
 	fromName := func(index int) *string {

@@ -19,9 +19,9 @@ import (
 // MemoryPath is the path prefix of the in-memory tables of a continuous query.
 const MemoryPath = "memory:"
 
-// MemoryTables holds the event time statistics (the clocks' notes) of a continuous query that has
-// no checkpoint. An epoch's output replaces its input only after the whole epoch has succeeded. It
-// is safe for concurrent use.
+// MemoryTables holds the event time statistics that the clock operators record for a continuous
+// query that has no checkpoint. An epoch's output replaces its input only after the whole epoch has
+// succeeded. It is safe for concurrent use.
 type MemoryTables struct {
 	alloc    memory.Allocator
 	maxBytes int64 // size limit in bytes; 0 means no limit

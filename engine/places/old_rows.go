@@ -11,8 +11,8 @@ import (
 )
 
 // oldRows reads the files that an upsert replaces, converted to the columns and types that the
-// upsert writes. A nil *oldRows has no rows. A compressed file can be read only once between calls
-// to the close method.
+// upsert writes. A nil *oldRows has no rows. A compressed file can be read only once, unless the
+// close method is called before it is read again.
 type oldRows struct {
 	place    ExternalPlace
 	pattern  string

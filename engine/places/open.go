@@ -168,7 +168,7 @@ func openFileRanges(ctx context.Context, p Place, path string, o connect.Options
 func openPattern(
 	ctx context.Context, p Place, pattern string, o connect.Options,
 ) (connect.Options, connect.Source, error) {
-	unprepared := p // opening a file twice would disturb the snapshot or prefetcher
+	unprepared := p // avoid opening a file twice through the snapshot or prefetcher, which would disturb them
 	p, names, end, err := matchFiles(p, pattern)
 	if err != nil {
 		return o, nil, err
@@ -226,7 +226,7 @@ func openPattern(
 }
 
 // matchFiles finds the files that match a glob. It returns a Place that snapshots or prefetches
-// those files until the returned end function is called.
+// those files until the returned cleanup function is called.
 func matchFiles(p Place, pattern string) (ready Place, names []string, end func() error, err error) {
 	end = func() error { return nil }
 	if in, ok := p.(Local); ok && in.Transaction != nil {
@@ -257,8 +257,9 @@ func matchFiles(p Place, pattern string) (ready Place, names []string, end func(
 	return p, names, end, err
 }
 
-// resolveCommonFormat determines the format of a glob's files from the options, from the glob's
-// extension, or from the files themselves, which must then all have the same format.
+// resolveCommonFormat determines the format of the files that match a glob. It uses the options,
+// the glob's extension, or the files themselves. In the last case, all files must have the same
+// format.
 func resolveCommonFormat(
 	ctx context.Context, p Place, pattern string, names []string, o connect.Options,
 ) (connect.Options, error) {

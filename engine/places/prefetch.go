@@ -14,7 +14,7 @@ type filePrefetcher struct {
 	names []string
 
 	mu   sync.Mutex
-	at   map[string]int // index in the names slice; nil once the prefetcher is closed
+	at   map[string]int // maps each name to its index in the names slice; nil once the prefetcher is closed
 	open map[string]*sdfs.File
 	read int // files before this index have had their first and last blocks prefetched
 }

@@ -20,9 +20,9 @@ import (
 )
 
 // A SessionOpener opens the sources and targets of queries that run in this process: local files,
-// stored files and in-memory tables. A source opened during planning is kept for the subsequent
-// run, so that its types are inferred only once and the run reads the same file. It serves one
-// statement at a time and implements task.Opener.
+// stored files and in-memory tables. A source that was opened during planning is kept for the
+// subsequent run, so that its types are inferred only once and the run reads the same file. The
+// opener serves one statement at a time and implements task.Opener.
 type SessionOpener struct {
 	Store    *Store           // the store for non-local paths
 	Seen     *Versions        // file versions that a cluster statement reads; nil to read the latest
@@ -45,8 +45,8 @@ type SessionOpener struct {
 	// for other statements.
 	lockTable func(context.Context) (unlock func(), err error)
 
-	opened   map[string]connect.Source // sources kept for the first run that reads them, by SourceKey
-	once     map[string]connect.Source // pipes and terminals, by path; an entry is nil once a run has taken it
+	opened   map[string]connect.Source // sources kept open for the first run that reads them, keyed by SourceKey
+	once     map[string]connect.Source // pipes and terminals, keyed by path; an entry is nil once a run has taken it
 	external *Versions                 // versions of the remote files read, if Seen is nil
 	files    *local.Transaction        // local files that the statement reads and writes
 	batch    storeTransaction          // stored files that the statement writes
@@ -56,7 +56,7 @@ type SessionOpener struct {
 }
 
 // maxKeptSources limits the number of files that a long script holds open before it runs. Any
-// others are reopened when their statement runs.
+// further files are reopened when their statement runs.
 const maxKeptSources = 64
 
 // NewSessionOpener returns an opener for the statements of a script. The caller retains ownership
@@ -196,13 +196,14 @@ func (h *SessionOpener) NewSink(
 	if h.Memory != nil && strings.HasPrefix(path, MemoryPath) {
 		return h.Memory.newSink(path, schema), nil
 	}
-	// Target does not check this, because a confined session may create a job that writes here.
+	// The Target method does not check this, because a confined session may create a job that
+	// writes to this path.
 	if h.Store.confined && !registry.Lookup(path).Files {
 		return nil, confinedError(path)
 	}
 	if o.OnError == "skip" && !registry.Lookup(path).Files {
 		return nil, &connect.Error{
-			File: path, Msg: "only a continuous query can skip the rows that its target refuses",
+			File: path, Msg: "skipping rows that the target rejects is supported only in continuous queries",
 			Hint: "remove on_error",
 		}
 	}
@@ -249,8 +250,8 @@ func (h *SessionOpener) CheckProgram(path string) error { return findProgram(pat
 
 // Commit implements task.Opener. It publishes remote files first, one by one, because they are the
 // most likely to fail. It then commits the stored files atomically, followed by the local files.
-// Non-file connectors commit last, when a conflict can no longer cause a retry that would write
-// their rows twice.
+// Non-file connectors commit last. By then, a conflict can no longer cause a retry, which would
+// write their rows twice.
 func (h *SessionOpener) Commit(ctx context.Context) error {
 	if lock := h.lockTable; lock != nil {
 		h.lockTable = nil

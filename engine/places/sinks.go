@@ -191,7 +191,7 @@ func DescribeTarget(path string) string {
 	case registry.Lookup(path) != registry.Store:
 		return secrets.Mask(path)
 	case strings.ContainsAny(path, " '\"\\$`*?[]{}()&|;<>!#~") || strings.HasSuffix(path, "/"):
-		// The path needs quoting or is a directory.
+		// Omit the download command, because the path needs quoting or is a directory.
 		return path + " in the file store"
 	}
 	return path + " in the file store; run 'rainsql fs get " + path + " .' to download it"

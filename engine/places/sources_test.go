@@ -15,8 +15,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// countedSource counts calls to Close. It cannot be opened, and needs split counts only for line
-// numbers.
+// countedSource counts calls to Close. It cannot be opened. It needs split counts only if a scan
+// requests line numbers.
 type countedSource struct {
 	connect.Source
 	connect.CountingSource

@@ -12,16 +12,17 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// stateFiles implements state.Files. It keeps the sorted runs of a query's state in the store,
-// except that paths under MemoryPath refer to the temporary files in the temp field.
+// stateFiles implements state.Files. It keeps the sorted runs of a query's state in the store.
+// Paths under MemoryPath are an exception: they refer to the temporary files in the field named
+// temp.
 type stateFiles struct {
 	store *Store
 	batch *storeTransaction // commits new files; if nil, each file commits on its own
 	temp  *state.TempFiles  // may be nil
 }
 
-// StateFiles returns access to the sorted runs of state in the store. Each new run is committed on
-// its own.
+// StateFiles returns an accessor for the sorted runs of query state in the store. Each new run is
+// committed separately.
 func (s *Store) StateFiles() state.Files { return stateFiles{store: s} }
 
 // States implements task.StateOpener.
@@ -34,8 +35,8 @@ func (o *WorkerOpener) States() *state.Store {
 	return &state.Store{Files: stateFiles{store: o.store, batch: &o.batch}, Cache: o.stateCache}
 }
 
-// CacheState makes the graph keep pages of state in the given cache, which all graphs on a server
-// share.
+// CacheState makes the graph keep pages of its state in the given cache. All graphs on a server
+// share that cache.
 func (o *WorkerOpener) CacheState(c *state.Cache) *WorkerOpener {
 	o.stateCache = c
 	return o
@@ -50,7 +51,7 @@ func (f stateFiles) Open(ctx context.Context, name string) (state.File, error) {
 		return f.temp.Open(ctx, name)
 	}
 	file, err := f.store.Place(ctx).open(name, name)
-	if errors.Is(err, fs.ErrNotExist) { // typically, the run was merged away after the reader of a view listed it
+	if errors.Is(err, fs.ErrNotExist) { // typically, a merge removed the run after the reader of a view had listed it
 		return nil, &connect.Error{
 			File: name, Msg: "this state file of a continuous query no longer exists", Err: connector.ErrChanged,
 		}

@@ -157,7 +157,8 @@ func storePattern(pattern string) string {
 	if strings.HasSuffix(end, "/") {
 		end = ""
 	}
-	return strings.TrimRight(pattern[:i], "/") + "**" + strings.TrimLeft(end, "/") // "a/**" and "**/a" both match "a"
+	// trim the slashes, because "a/**" and "**/a" both match "a"
+	return strings.TrimRight(pattern[:i], "/") + "**" + strings.TrimLeft(end, "/")
 }
 
 // ListBriefly lists the files in the store. If the store is not open, it is opened only for this

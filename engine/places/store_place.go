@@ -195,7 +195,7 @@ var storeModes = map[connect.WriteMode]sdfs.Mode{
 type storeInput struct {
 	*sdfs.File
 	size        int64
-	from, lines int64       // offset at which the rows start, and the number of lines before it, if known
+	from, lines int64       // the offset at which the rows start and, if known, the number of lines before that offset
 	stop        func() bool // unregisters the cancellation callback
 	ranges      *connect.SplitRanges
 }

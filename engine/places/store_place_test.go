@@ -33,7 +33,7 @@ func TestNamesInMessages(t *testing.T) {
 	must(t, errors.Join(in.Close(), target.Abort()))
 }
 
-// IdentifyHead succeeds only for a prefix that the input contains.
+// IdentifyHead succeeds only if the requested prefix is within the input.
 func TestHeadOfGrowingFile(t *testing.T) {
 	s, _ := storeWith(t, map[string]string{"a": "1234"})
 	in, err := s.Place(t.Context()).Open("a", "a")

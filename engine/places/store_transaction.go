@@ -46,8 +46,8 @@ func (b *storeTransaction) forgetReads() {
 	b.read = nil
 }
 
-// add takes ownership of a completely written file. If the new file replaces one that the query has
-// read, the commit fails if the old file has changed in the meantime.
+// add takes ownership of a completely written file. The new file may replace a file that the query
+// has read. In that case, the commit fails if the old file has changed in the meantime.
 func (b *storeTransaction) add(w *sdfs.Writer, name string, replaces bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

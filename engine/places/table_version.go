@@ -41,14 +41,14 @@ func HasTableVersions(path string) bool {
 }
 
 // IsSingleObject reports whether a path names a single object in an object store. Finding the
-// version of such an object takes a request.
+// version of such an object requires a network request.
 func IsSingleObject(path string) bool {
 	system := registry.Lookup(path).FileSystem
 	return system != nil && system.CanList && !connect.HasPattern(path) && !strings.HasSuffix(path, "/")
 }
 
-// objectVersion returns the version of an object by opening it. Listing it would cost more and need
-// another permission.
+// objectVersion returns the version of an object by opening it. Listing the object would cost more
+// and require an additional permission.
 func (s *Store) objectVersion(ctx context.Context, path string) (v TableVersion, err error) {
 	_, client, err := s.clients.find(path)
 	if err != nil {

@@ -26,8 +26,8 @@ func newUpsertSink(p Place, path string, schema types.Schema, o connect.Options)
 	if err != nil {
 		return nil, err
 	}
-	// The plan read the table through a glob. That glob must not have matched the files of another
-	// table.
+	// The plan read the table through a glob. Make sure that the glob cannot have matched the files
+	// of another table.
 	if connect.HasPattern(path) && strings.ContainsAny(path, "*?[") &&
 		(len(o.PartitionBy) > 0 || len(existing) > 0 && !slices.Contains(existing, path) && !p.Exists(path)) {
 		return nil, &connect.Error{
@@ -145,7 +145,7 @@ func newLocalUpsert(p Local, u upsert) (connect.Sink, error) {
 
 // newStoreUpsert returns the sink for an upsert into the store. It needs no lock, because store
 // commits are atomic and two upserts conflict on any file that both have read. A new table has no
-// such file, so the first upserts into it use a guard file instead.
+// such file, so the first upserts into it use a guard file to detect conflicts.
 func newStoreUpsert(p StorePlace, u upsert) (connect.Sink, error) {
 	onServer := p.seen != nil && p.seen.closed
 	checkFiles := func() error {

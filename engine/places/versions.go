@@ -19,17 +19,18 @@ import (
 )
 
 // Versions records which version of each file a query reads. Planning pins each file at the version
-// that it first opens. A graph carries the versions to the servers, which read no other files. A
-// nil *Versions means that the query reads the latest version of every file. It is safe for
-// concurrent use.
+// that it first opens. A graph carries the versions to the servers, and the servers read no other
+// files. A nil *Versions means that the query reads the latest version of every file. It is safe
+// for concurrent use.
 type Versions struct {
-	closed bool // no more files can be added
+	closed bool // set once no more files can be added
 	cached bool // files may be opened from the cache; the cluster validates them later
 
 	mu    sync.Mutex
 	paths map[string][]string // files matched by each glob; in a graph, plain paths are included too
 	files map[string]connector.InputFile
-	// For each glob, the metadata of its files in order; empty if two scans disagree.
+	// metadata holds, for each glob, the metadata of its files in order. The list is empty if two
+	// scans disagree.
 	metadata map[string][]*multi.FileMetadata
 
 	notices map[string]string // warnings about the responses for remote files
@@ -130,7 +131,7 @@ func (v *Versions) Inputs(paths []string) ([]connector.Input, error) {
 func (v *Versions) SetParts(path string, parts []connector.InputFile) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	for _, name := range v.paths[path] { // otherwise a long-running query would remember every file
+	for _, name := range v.paths[path] { // drop the old entries, or a long-running query would remember every file
 		if !v.isMatchedByOther(name, path) {
 			delete(v.files, name)
 		}
@@ -246,7 +247,7 @@ func (v *Versions) checkAllowed(name string) error {
 }
 
 // CheckUnchanged records a file's version the first time the file is opened. Later calls return an
-// error if the file was replaced. It returns the range of the file to read.
+// error if the file was replaced. The result is the range of the file to read.
 func (v *Versions) CheckUnchanged(info sdfs.FileInfo) (connector.InputFile, error) {
 	now := connector.InputFile{Name: info.Name, ID: info.ID, Generation: info.Generation, Size: info.Size}
 	if v == nil {
@@ -345,8 +346,8 @@ func (v *Versions) openedVersion(address string) (version string, ok bool) {
 	return v.files[address].Version, v.opened[address]
 }
 
-// lastGeneration reports whether a replaced or removed file must be read at its earlier generation,
-// and identifies that generation.
+// lastGeneration reports whether a file that was replaced or removed must be read at its earlier
+// generation. If so, it also identifies that generation.
 func (v *Versions) lastGeneration(name string) (sdfs.LastGeneration, bool) {
 	if v == nil {
 		return sdfs.LastGeneration{}, false

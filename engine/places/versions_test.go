@@ -147,7 +147,7 @@ func TestPinnedVersions(t *testing.T) {
 	}
 }
 
-// A worker reads and writes only the store, regardless of the graph.
+// A worker accesses only the store, regardless of which paths the graph contains.
 func TestWorkerStaysInStore(t *testing.T) {
 	s, err := sdfs.Open(t.Context(), sdfs.Config{Dir: t.TempDir()})
 	if err != nil {
@@ -183,8 +183,8 @@ func TestWorkerStaysInStore(t *testing.T) {
 	}
 }
 
-// An epoch reads the tables of the previous epoch, subject to the total size limit and to
-// cancellation.
+// An epoch reads the tables that the previous epoch wrote. The tables respect the total size limit,
+// and reads can be canceled.
 func TestMemoryTables(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)
@@ -268,8 +268,8 @@ func TestMetadataOfTwoScans(t *testing.T) {
 	}
 }
 
-// Two Versions differ if a glob matches different files in each. A graph requires a version for
-// every matched file.
+// Two Versions values differ if a glob matches different files in each of them. A graph requires a
+// version for every matched file.
 func TestMatchesOfVersions(t *testing.T) {
 	one, other := NewVersions(), NewVersions()
 	one.recordMatches("*", []string{"a"})

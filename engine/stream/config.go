@@ -92,7 +92,7 @@ func withoutOptions(text string) string {
 			words = append(words, word)
 		}
 	}
-	for i := 0; i+2 < len(words); i++ { // REJECTS INTO only says what happens to invalid rows
+	for i := 0; i+2 < len(words); i++ { // also drop REJECTS INTO, which only specifies what happens to invalid rows
 		if strings.EqualFold(words[i], "REJECTS") && words[i+1] == "INTO" && i > 0 &&
 			!strings.EqualFold(words[i-1], "AS") {
 			words = slices.Delete(words, i, i+3)

@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// A query has resumable state only if it has no LIMIT and reads no pipe. Other queries need a state
-// directory only if servers run their epochs.
+// A query has resumable state only if it has no LIMIT and reads no pipe. Any other query needs a
+// state directory only if its epochs run on cluster servers.
 func TestPlaceOfStreamState(t *testing.T) {
 	file, rolled := &logical.Target{Path: "out.csv"}, &logical.Target{
 		Path: "out/", Options: connect.Options{Roll: "1h"},
@@ -44,8 +44,8 @@ func TestPlaceOfStreamState(t *testing.T) {
 	}
 }
 
-// Only parentheses directly after a path or a parameter are omitted from the text that identifies a
-// query.
+// Parentheses are omitted from the text that identifies a query only if they come directly after a
+// path or a parameter.
 func TestWithoutOptions(t *testing.T) {
 	for _, tc := range []struct {
 		one, other string

@@ -27,7 +27,8 @@ type deliveryState struct {
 	ReplacesFirst bool   `json:",omitempty"`
 }
 
-// deliveryDir holds the files of a deliverer, named EPOCH.arrow, in the query's state directory.
+// deliveryDir is the subdirectory of the query's state directory that holds the deliverer's files.
+// The files are named EPOCH.arrow.
 const deliveryDir = outboxDir + "epochs/"
 
 // Limits on the outbox of a deliverer. The number of files is limited because each epoch lists
@@ -71,7 +72,8 @@ func (st *continuousQuery) startDeliverer(ctx context.Context, from *frontier) e
 	return nil
 }
 
-// deliveryFile returns the file that an epoch writes instead of the deliverer's target.
+// deliveryFile returns the outbox file that an epoch writes instead of writing to the deliverer's
+// target.
 func (st *continuousQuery) deliveryFile(epoch int64) *logical.Target {
 	return &logical.Target{
 		Path: fmt.Sprintf("%s%s%012d.arrow", st.cfg.dir, deliveryDir, epoch), Options: connect.Options{Format: "arrow"},
@@ -93,13 +95,15 @@ func (d *deliverer) savedState() *deliveryState {
 	return &deliveryState{Stream: d.stream, Done: done, ReplacesFirst: d.replacesFirst && done == 0}
 }
 
-// checkSameKindOfTarget returns an error if an edited query would abandon the outbox of a frontier.
+// checkSameKindOfTarget returns an error if an edited query would abandon the outbox that is
+// recorded in its frontier.
 func (f *frontier) checkSameKindOfTarget(info *incremental.Description) error {
 	isDelivered := slices.ContainsFunc(info.Targets, func(t incremental.Target) bool {
 		return !registry.Lookup(t.Path).Files
 	})
 	if f != nil && (f.Delivery != nil && !isDelivered || f.Outbox != nil && isDelivered) {
-		return errors.New("the outbox may have undelivered rows, which cannot move between files and other targets")
+		return errors.New("cannot switch the target between a file and a topic or table, " +
+			"because some rows may not have been delivered yet")
 	}
 	return nil
 }
@@ -108,8 +112,8 @@ func (st *continuousQuery) isOutboxFull(b backlog) bool {
 	return b.files >= maxOutboxFiles || b.bytes >= cmp.Or(st.env.OutboxLimit, defaultOutboxBytes)
 }
 
-// epochDelay returns the minimum time between epochs while the target is behind. Fewer, larger
-// epochs let the outbox cover an outage of several hours.
+// epochDelay returns the minimum time between epochs while deliveries to the target are lagging.
+// With fewer, larger epochs, the outbox can absorb an outage of several hours.
 func epochDelay(b backlog) time.Duration {
 	const freeFiles, perFile, longest = 8, 20 * time.Millisecond, 10 * time.Second
 	return min(time.Duration(max(0, b.files-freeFiles))*perFile, longest)
@@ -133,7 +137,7 @@ func (st *continuousQuery) flushOutbox(ctx context.Context) error {
 }
 
 // waitForDeliveries blocks until a condition on the backlog holds or the deliverer fails. The
-// condition also returns how soon it must be checked again.
+// condition callback also returns how soon it must be called again.
 func (st *continuousQuery) waitForDeliveries(ctx context.Context, isMet func(backlog) (time.Duration, bool)) error {
 	for st.deliverer != nil {
 		b := st.deliverer.backlog()
@@ -155,11 +159,11 @@ func (st *continuousQuery) waitForDeliveries(ctx context.Context, isMet func(bac
 	return nil
 }
 
-// behindAfter is the age of undelivered rows from which a target is reported as being behind.
+// behindAfter is how old the undelivered rows must be before a target is reported as lagging.
 const behindAfter = 10 * time.Second
 
-// outboxProblem describes a target that is behind. The waitReason result is not empty if the query
-// has stopped reading its sources as a result.
+// outboxProblem describes a target whose deliveries are lagging. The waitReason result is not empty
+// if the lag has made the query stop reading its sources.
 func (st *continuousQuery) outboxProblem() (warnings []connector.Warning, waitReason string) {
 	if st.deliverer == nil {
 		return nil, ""
@@ -170,7 +174,7 @@ func (st *continuousQuery) outboxProblem() (warnings []connector.Warning, waitRe
 	}
 	if e, ok := errors.AsType[*connect.Error](b.skipped.last); ok {
 		warnings = append(warnings, connector.Warning{
-			Text: fmt.Sprintf("%s has refused %s, most recently with: %s",
+			Text: fmt.Sprintf("%s has refused %s; the last error was: %s",
 				target, human.Count(b.skipped.count, "row"), e.Reason()),
 			Hint: "the rows were skipped because of on_error = 'skip'",
 		})
@@ -179,9 +183,9 @@ func (st *continuousQuery) outboxProblem() (warnings []connector.Warning, waitRe
 		return warnings, waitReason
 	}
 	w := connector.Warning{
-		Text: fmt.Sprintf("%s is behind by %s, with %s in the outbox", target,
+		Text: fmt.Sprintf("delivery to %s is behind by %s, with %s waiting in the outbox", target,
 			time.Since(b.since).Round(time.Second), human.Bytes(b.bytes)),
-		Hint: "the rows are kept, and the query pauses when they reach outbox_limit",
+		Hint: "the undelivered rows are kept, and the query will pause if their size reaches outbox_limit",
 	}
 	if b.retried != nil {
 		w.Text += ": " + strings.TrimPrefix(secrets.Mask(b.retried.Error()), target+": ")

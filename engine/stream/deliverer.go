@@ -27,14 +27,15 @@ import (
 // a slow target does not delay the epochs until the outbox is full.
 //
 // Each epoch commits one outbox file with its checkpoint. A delivery writes the rows of consecutive
-// files, and the target commits the number of the last epoch with them. The target is therefore the
-// authority on what has been delivered: after a restart or an error, the deliverer queries it.
+// files, and the target commits the number of the last epoch together with those rows. The target
+// is therefore the source of truth for what has been delivered, and the deliverer queries it after
+// a restart or an error.
 type deliverer struct {
 	target logical.Target
 	writer connector.StreamWriter
 	store  *places.Store
 	stream string // see connect.Delivery
-	// isWhole is set if each file holds the whole result, so that only the latest must be
+	// isWhole is set if each file holds the whole result, so that only the latest file has to be
 	// delivered.
 	isWhole bool
 	// replacesFirst is set if the first delivery replaces the contents of the target.
@@ -45,7 +46,7 @@ type deliverer struct {
 	added    chan struct{} // signals a new pending file
 	progress chan struct{} // signals a delivery or an error
 
-	// Only the goroutine of the run method uses these fields.
+	// These fields are used only by the goroutine that executes the run method.
 	position    int64    // the epoch that the target has recorded, or unknownPosition
 	garbage     []string // delivered files that are not removed yet
 	lastRemoval time.Time
@@ -53,7 +54,7 @@ type deliverer struct {
 	mu      sync.Mutex
 	pending []outboxFile // in epoch order
 	done    int64        // the rows of all epochs up to this one have been delivered
-	retried error        // the error of the last attempt, if it is being retried
+	retried error        // the error from the last attempt, if the delivery is being retried
 	fatal   error        // the error that has stopped the deliverer
 	skipped skippedRows
 }
@@ -116,7 +117,7 @@ func (d *deliverer) add(f outboxFile) {
 	signal(d.added)
 }
 
-// update runs a function with the mutex held, and wakes the query.
+// update calls the given function with the mutex held, and then wakes the query's goroutine.
 func (d *deliverer) update(change func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -224,11 +225,12 @@ func isTransient(err error) bool {
 		errors.Is(err, context.DeadlineExceeded)
 }
 
-// aheadError reports that the target has rows from epochs that this query has not run. Continuing
-// would silently skip the rows of those epochs.
+// aheadError returns the error for a target that has rows from epochs that this query has not run.
+// Continuing would silently skip the rows of those epochs.
 func (d *deliverer) aheadError(epoch int64) error {
 	return fmt.Errorf("%s has already received epoch %d, but the checkpoint ends at epoch %d; "+
-		"either another copy of this query is running, or the store was rolled back and the job must be created again",
+		"either another instance of this query is running, or the store was rolled back and the job must be "+
+		"created again",
 		secrets.Mask(d.target.Path), d.position, epoch)
 }
 
@@ -284,7 +286,7 @@ func (d *deliverer) deliver(ctx context.Context, files []outboxFile) error {
 	}
 	schema := sources[0].Schema()
 	if hasFlag := schema[len(schema)-1].Name == connector.DeletedColumn; hasFlag != (len(o.Key) > 0) {
-		return errors.New("the outbox has rows from before the key option was added or removed; " +
+		return errors.New("some undelivered rows were produced before the key option was added or removed; " +
 			"restore the earlier query until they are delivered")
 	}
 	out := &lazySink{open: func() (connect.Sink, error) { return d.writer.NewSink(ctx, d.target.Path, schema, o) }}
@@ -301,7 +303,7 @@ func (d *deliverer) deliver(ctx context.Context, files []outboxFile) error {
 			err = out.sink.Commit()
 		}
 		if err != nil {
-			_ = out.sink.Abort() // the next attempt finds out what was committed
+			_ = out.sink.Abort() // ignore the error, because the next attempt finds out what was committed
 			return explainRefusal(err)
 		}
 		d.position = last
@@ -317,20 +319,21 @@ func (d *deliverer) deliver(ctx context.Context, files []outboxFile) error {
 	return err
 }
 
-// explainRefusal replaces the hint for a refused row, which usually suggests changing the query.
+// explainRefusal replaces the hint in the error for a rejected row, because the usual hint suggests
+// changing the query.
 func explainRefusal(err error) error {
 	e, ok := errors.AsType[*connect.Error](err)
 	if !ok || !errors.Is(err, connector.ErrRowRefused) {
 		return err
 	}
 	explained := *e
-	explained.Hint = "the row is already in the outbox, so either make the target accept it, " +
+	explained.Hint = "the row is already queued for delivery, so either make the target accept it, " +
 		"or add on_error = 'skip' to the options after INTO"
 	return &explained
 }
 
-// openFiles opens the leading files that have the same columns. The caller must close them, even
-// after an error.
+// openFiles opens files from the start of the list, as long as they have the same columns. The
+// caller must close the files, even after an error.
 func (d *deliverer) openFiles(ctx context.Context, files []outboxFile) (sources []connect.Source, _ error) {
 	var schema types.Schema
 	for _, f := range files {
@@ -379,8 +382,8 @@ func readAll(ctx context.Context, src connect.Source, visit func(*connect.Batch)
 	return connect.ReadBatches(ctx, src, splits, scan, visit)
 }
 
-// removeGarbage removes the delivered files. A file that cannot be removed is harmless: the next
-// deliverer finds that the target already has its rows.
+// removeGarbage removes the delivered files. A file that cannot be removed is harmless, because the
+// next deliverer finds that the target already has the file's rows.
 func (d *deliverer) removeGarbage(ctx context.Context) {
 	if len(d.garbage) == 0 {
 		return

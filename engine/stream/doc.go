@@ -10,8 +10,9 @@
 //
 //   - The frontier (frontier.go) records how far the query has read, and describes its states.
 //   - The runs (runs.go) hold the changes to the states of its operators.
-//   - The notes of each event time clock (event_clock.go) hold the row counts and the latest event
-//     time of each file. The next epoch derives its watermark from them.
+//   - Each event time clock (event_clock.go) has a statistics file, called its notes, which holds
+//     the row counts and the latest event time of each input file. The next epoch derives its
+//     watermark from these notes.
 //
 // Rows for a target outside the store are committed to an outbox, and are delivered afterward: as
 // rolling files (outbox.go), or to a broker or database (deliverer.go).

@@ -35,7 +35,8 @@ func (st *continuousQuery) planEpoch(ctx context.Context, now time.Time) (*logic
 		return nil, e, err
 	}
 	e.LateBefore = st.watermark(now)
-	if e.Watermark = max(e.LateBefore, ahead); now.UnixMicro() > e.Time.UnixMicro() { // time never moves backward
+	// the epoch's time never moves backward
+	if e.Watermark = max(e.LateBefore, ahead); now.UnixMicro() > e.Time.UnixMicro() {
 		e.Time = now
 	}
 	e.Rewrite = e.Last || st.rewrite.allows(now)
@@ -44,7 +45,8 @@ func (st *continuousQuery) planEpoch(ctx context.Context, now time.Time) (*logic
 		Runs:   runPaths(st.state.prefix(), st.runs.live),
 		Prefix: st.state.prefix() + runsDir + runPrefix(e.Number, epochRun),
 	}
-	for _, file := range e.Imports { // servers read only the files that the graph lists
+	// register the imported files, because servers read only the files that the graph lists
+	for _, file := range e.Imports {
 		if _, err := st.sources.opener.Seen.CheckUnchanged(st.stored.infos[file.Path]); err != nil {
 			return nil, e, err
 		}
@@ -61,7 +63,7 @@ func (st *continuousQuery) planEpoch(ctx context.Context, now time.Time) (*logic
 
 // addCheckpoint makes an epoch's plan write its frontier, and returns that frontier.
 func (st *continuousQuery) addCheckpoint(plan *logical.Sink, e incremental.Epoch, now time.Time) (frontier, error) {
-	st.advanceSources() // advance now, so the frontier has the new positions; if the epoch fails, the query ends
+	st.advanceSources() // advance now so that the frontier has the new positions; a failed epoch ends the query anyway
 	if st.outbox != nil && plan.Target != nil {
 		plan.Target = st.outbox.fileOfEpoch(st.cfg.dir, e.Number, now)
 	}
@@ -123,7 +125,8 @@ func (st *continuousQuery) runEpoch(ctx context.Context, now time.Time) error {
 	st.epoch, st.hasRun, st.mustRun = e, true, false
 	before := st.total
 	st.addCounts(done)
-	if st.env.Job != nil && done.Skipped+done.Nulled > 0 { // otherwise these counts are reported only at the end
+	// without this, the counts would be reported only when the job ends
+	if st.env.Job != nil && done.Skipped+done.Nulled > 0 {
 		at.Total.Read += done.Skipped
 		at.Total.Skipped += done.Skipped
 		at.Total.Nulled += done.Nulled
@@ -276,8 +279,8 @@ func (st *continuousQuery) recordFailure(err error, now time.Time) bool {
 	return (!st.epoch.First || isPlanError) && now.Sub(st.failingSince) < maxRetryTime
 }
 
-// hasUncommittedRuns reports whether a failed epoch got as far as publishing the runs of its state.
-// Running such an epoch again would apply its changes twice.
+// hasUncommittedRuns reports whether a failed epoch had already published the runs of its state
+// before it failed. Running such an epoch again would apply its changes twice.
 func (st *continuousQuery) hasUncommittedRuns() bool {
 	return len(runsOfEpoch(st.state.runFiles(), st.total.Epochs+1)) > 0
 }
@@ -285,7 +288,7 @@ func (st *continuousQuery) hasUncommittedRuns() bool {
 // An epochPlanError is an error that occurred while planning an epoch.
 type epochPlanError struct {
 	error
-	moving bool // a table has changed since the previous attempt, so a writer may still be working on it
+	moving bool // set if a table has changed since the previous attempt; a writer may still be working on it
 }
 
 func (u *epochPlanError) Unwrap() error { return u.error }

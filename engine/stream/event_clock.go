@@ -19,9 +19,9 @@ type eventClock struct {
 	incremental.Clock
 	files  map[string]*fileEventClock
 	latest int64 // latest event time across all files, in µs
-	// active is when the source last had rows, or when the query started. Until it is idle, the
-	// source holds back the watermark even if all of its files have ended, because its next file
-	// can arrive after those of others.
+	// active is the time when the source last had rows, or when the query started. Until the source
+	// is idle, it holds back the watermark even if all of its files have ended, because its next
+	// file may arrive later than the files of other sources.
 	active time.Time
 }
 
@@ -110,7 +110,7 @@ func (c *eventClock) watermark(now time.Time) (at int64, waits bool) {
 // clocks and counters.
 func (st *continuousQuery) readClockNotes(ctx context.Context, readAt time.Time) error {
 	var now clockNote     // totals over all clocks
-	var aheadBefore int64 // future-dated rows seen by superseded clocks, which mostly saw the same rows
+	var aheadBefore int64 // future-dated rows seen by superseded clocks; those clocks mostly saw the same rows
 	for _, c := range st.clocks {
 		src, err := st.state.open(ctx, c.Notes)
 		if err != nil {
@@ -187,7 +187,7 @@ func (st *continuousQuery) reportUnusedRows(n clockNote) {
 	lateReason, untimedReason := "arrived after the window closed",
 		"had no event time and could not be assigned to a window"
 	if st.info != nil && st.info.BoundsOthers {
-		lateReason, untimedReason = "arrived too late for the watermark", "could not be used without an event time"
+		lateReason, untimedReason = "arrived too late for the watermark", "had no event time and could not be processed"
 	}
 	notify(n.late, &st.reported.late, "%s; %s", lateReason, late)
 	notify(n.untimed, &st.reported.untimed, "%s; %s", untimedReason, untimed)

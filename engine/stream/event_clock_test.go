@@ -189,7 +189,7 @@ func TestIdleFiles(t *testing.T) {
 	}
 }
 
-// Without new rows, an epoch runs only when processing time closes a window.
+// Without new rows, an epoch runs only when the passing of processing time closes a window.
 func TestEpochsOfProcessingTime(t *testing.T) {
 	last := time.Date(2026, 1, 1, 10, 0, 20, 0, time.UTC)
 	st := &continuousQuery{

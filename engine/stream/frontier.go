@@ -40,9 +40,9 @@ type frontier struct {
 	States   bool           `json:",omitempty"`
 	Clocks   []clockState   `json:",omitempty"`
 	Outbox   *outboxState   `json:",omitempty"` // state of the rows awaiting delivery
-	Delivery *deliveryState `json:",omitempty"` // replaces Outbox if the target is not a file
-	// SavepointFiles lists the other files of a savepoint, so that a missing file is detected. It
-	// is nil in a job's directory.
+	Delivery *deliveryState `json:",omitempty"` // used instead of the Outbox field if the target is not a file
+	// SavepointFiles lists the other files of a savepoint, so that a missing file can be detected.
+	// It is nil in the frontier of a job's own directory.
 	SavepointFiles []string `json:",omitempty"`
 	tails.SavedPositions
 }

@@ -46,7 +46,7 @@ type Output interface {
 
 // Env holds the session information that a stream needs.
 type Env struct {
-	Text     string // text of the statement or job script; with Params, it identifies the checkpoint
+	Text     string // text of the statement or job script; together with Params, it identifies the checkpoint
 	Params   map[string]string
 	Job      *Job             // nil unless the stream is a job
 	Remote   bool             // the epochs run on a cluster
@@ -54,10 +54,10 @@ type Env struct {
 	Now      func() time.Time // the clock for now(), timers and idle sources
 	// IsReadOnly indicates that the session may not change other systems.
 	IsReadOnly bool
-	// AllowStateLoss lets an edited job resume without the states that it cannot keep.
+	// AllowStateLoss lets an edited job resume even if some of its saved states cannot be kept.
 	AllowStateLoss bool
-	// PreviewBytes is the input size from which an epoch reads the event times of its rows in
-	// advance. 0 selects the default.
+	// PreviewBytes is the minimum input size at which an epoch reads the event times of its rows in
+	// advance. A value of 0 selects the default.
 	PreviewBytes       int64
 	Alloc              memory.Allocator
 	MemoryLimit        int64 // the query's limit in bytes; 0 means no limit

@@ -17,13 +17,15 @@ import (
 type keyedState struct {
 	States []incremental.State
 	IDs    []int // the ID under which each state is stored in the run files
-	NextID int   // IDs are not reused, because a dropped state stays in the run files until they are merged
+	// the next ID to assign; IDs are not reused, since a dropped state stays in the run files until
+	// a merge
+	NextID int
 	Runs   []run // the run files written before the frontier's epoch
 
-	Format1  bool   `json:",omitempty"` // the states have the layout of format 1
+	Format1  bool   `json:",omitempty"` // set if the states have the layout of checkpoint format 1
 	TimeZone string `json:",omitempty"`
-	// Growing lists the targets that hold a complete result but to which each epoch writes only the
-	// new rows.
+	// Growing lists the targets that hold a complete result, even though each epoch writes only its
+	// new rows to them.
 	Growing []string `json:",omitempty"`
 	// Stale is set if an updating result has changed since it was last written.
 	Stale bool                    `json:",omitempty"`
@@ -31,7 +33,7 @@ type keyedState struct {
 	Views map[string]viewPosition `json:",omitempty"` // positions in the followed views, by path
 }
 
-// discard makes the states with the given IDs empty, by giving them new IDs.
+// discard empties the states with the given IDs by assigning them new IDs.
 func (k *keyedState) discard(ids []int) {
 	k.IDs = slices.Clone(k.IDs)
 	for i, id := range k.IDs {
@@ -92,7 +94,7 @@ func (f *frontier) resumeStates(info *incremental.Description, env Env, files []
 		}
 		if f.Keyed != nil && saved.TimeZone != env.TimeZone {
 			r.losses = append(r.losses, "the time zone changes from "+zoneName(saved.TimeZone)+" to "+
-				zoneName(env.TimeZone)+", but dates that are already in the state are not converted")
+				zoneName(env.TimeZone)+", but dates that are already in the saved state will not be converted")
 		}
 		r.replay = err == nil && (slices.Contains(matches, -1) || edited) && slices.ContainsFunc(info.States, isDerived)
 		switch {
@@ -124,7 +126,7 @@ func (f *frontier) resumeStates(info *incremental.Description, env Env, files []
 }
 
 // withTimeZone adds a time zone to the definitions of the given windows, so that their states do
-// not match those of another zone.
+// not match the states of windows in another time zone.
 func withTimeZone(states []incremental.State, windows []string, zone string) []incremental.State {
 	states = slices.Clone(states)
 	for i, s := range states {

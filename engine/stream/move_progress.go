@@ -22,11 +22,12 @@ func MoveCheckpoint(text []byte, before, now map[string]sdfs.FileInfo) ([]byte, 
 	if err := f.MoveToStore(before, now); err != nil {
 		return nil, err
 	}
-	if f.Delivery != nil { // the target may have recorded epochs that are later than the backup
+	// use a new stream ID, since the target may have recorded epochs that are later than the backup
+	if f.Delivery != nil {
 		f.Delivery.Stream, f.Delivery.ReplacesFirst = newStreamID(), false
 	}
 	if f.Keyed != nil {
-		f.Keyed.Views = nil // the views are now in other directories
+		f.Keyed.Views = nil // drop the positions, because the views are now in other directories
 	}
 	return json.Marshal(f)
 }

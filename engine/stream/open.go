@@ -41,7 +41,8 @@ func (st *continuousQuery) openState(ctx context.Context) (from *frontier, err e
 		if err := st.stored.removeAll(ctx); err != nil {
 			return nil, err
 		}
-		st.cfg.startOver = false // if the query restarts after an error, it must resume instead of starting over again
+		// if the query restarts after an error, it must resume rather than start from scratch again
+		st.cfg.startOver = false
 	}
 	// Run files without a frontier are left over from an interrupted removal. The files were listed
 	// before the frontier was read, so they cannot belong to another driver.
@@ -132,7 +133,7 @@ func (st *continuousQuery) open(ctx context.Context) error {
 			InsertionsOnly: slices.Contains(st.info.InsertionsOnly, path),
 		}
 		if fl.table.IsChangelog && st.epoch.Replay && !r.InsertionsOnly {
-			r.From = nil // the copy of the table is being rebuilt
+			r.From = nil // start from scratch, because the query's copy of the table is being rebuilt
 		}
 		if st.env.Job != nil {
 			r.Job = st.env.Job.Name
@@ -152,7 +153,7 @@ func (st *continuousQuery) open(ctx context.Context) error {
 	return nil
 }
 
-// reportWait shows why the query has not started yet.
+// reportWait reports the reason why the query has not started yet.
 func (st *continuousQuery) reportWait(reason string) {
 	if st.env.Job == nil {
 		st.h.Notice(reason)

@@ -20,15 +20,16 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// An outbox stages the rows of a continuous query for a target that cannot be committed atomically
-// with the checkpoint: remote storage or rolling files. Other such targets use a deliverer.
+// An outbox stages the rows of a continuous query if the target is remote storage or a set of
+// rolling files. Such a target cannot be committed atomically with the checkpoint. Targets that are
+// not files use a deliverer instead.
 //
 // Each epoch writes its rows to a file in the store, in the same commit as the checkpoint. When the
 // roll time or size is reached, a group of these files is delivered as one target file. The target
 // file's name is derived from the group, so redelivery after a crash writes the same file.
 type outbox struct {
 	target logical.Target
-	kept   bool          // each epoch produces a full result that replaces the previous one
+	kept   bool          // set if each epoch produces a full result that replaces the previous one
 	every  time.Duration // roll interval; not used if the size field is set
 	size   int64
 	state  outboxState
@@ -38,7 +39,7 @@ type outbox struct {
 type outboxState struct {
 	ID    string    // included in file names, to distinguish separate executions of the query
 	Group int64     // the group being written; earlier groups are complete
-	Done  int64     `json:",omitempty"` // last delivered group; its files and earlier ones can be removed
+	Done  int64     `json:",omitempty"` // the last delivered group; the files of this and earlier groups can be removed
 	Began time.Time // when the current group got its first file; zero if it is empty
 }
 
@@ -109,7 +110,7 @@ func (st *continuousQuery) deliver(ctx context.Context, now time.Time, all bool)
 	left, timed := b.untilDue(now)
 	if due := all || timed && left == 0 || b.size > 0 && written >= b.size; due && len(groups[b.state.Group]) > 0 {
 		b.state.Group, b.state.Began = b.state.Group+1, time.Time{}
-		if err := st.storeOutboxState(ctx); err != nil { // storing the state seals the group against further writes
+		if err := st.storeOutboxState(ctx); err != nil { // storing the state closes the group to further writes
 			return err
 		}
 	}
@@ -201,7 +202,7 @@ func (st *continuousQuery) deliverAtEnd(ctx context.Context) error {
 	if st.outbox == nil && st.deliverer == nil {
 		return nil
 	}
-	if err := st.flushOutbox(ctx); err != nil && ctx.Err() == nil { // no timeout applies unless the query is stopped
+	if err := st.flushOutbox(ctx); err != nil && ctx.Err() == nil { // this has no timeout, unless the query is stopped
 		return err
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastDeliveryTime)

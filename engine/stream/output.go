@@ -16,14 +16,15 @@ type streamOutput struct {
 	h       Output
 	schema  types.Schema
 	sink    connect.Sink    // nil if no sink is open
-	redraws bool            // each version of the result has its own sink, from Output.Table
+	redraws bool            // set if each version of the result gets its own sink from Output.Table
 	used    bool            // an epoch has been given a sink
 	open    bool            // rows of the current epoch have been emitted
 	held    []connect.Batch // rows buffered until the epoch ends
 }
 
-// maxHeldEpochBytes is the largest input size for which an epoch's result rows are buffered until
-// the epoch succeeds. Buffering larger epochs would use too much memory.
+// maxHeldEpochBytes limits the buffering of results. If an epoch's input is at most this size, its
+// result rows are buffered until the epoch succeeds. Buffering larger epochs would use too much
+// memory.
 const maxHeldEpochBytes = 4 << 20
 
 // A bufferingSink buffers the rows of an epoch until the epoch has succeeded.
@@ -75,7 +76,7 @@ func (o *streamOutput) dropHeldRows() {
 }
 
 // startRedrawing starts the first version of an updating result, and reports whether the output can
-// show the result as a whole.
+// redraw the entire result for each version.
 func (o *streamOutput) startRedrawing(schema types.Schema) (bool, error) {
 	t, err := o.h.Table(schema)
 	if o.redraws = t != nil && err == nil; o.redraws {
@@ -91,7 +92,7 @@ func (o *streamOutput) nextSink(schema types.Schema) (_ connect.Sink, err error)
 			errors.New("a table that the query reads now has different columns, which would change the columns " +
 				"of the result")
 	}
-	if o.schema = schema; o.redraws && o.used { // the previous attempt failed
+	if o.schema = schema; o.redraws && o.used { // discard the sink of the previous attempt, which failed
 		if err := o.abort(); err != nil {
 			return nil, err
 		}

@@ -9,10 +9,11 @@ import (
 	"github.com/rainsql/rainsql/connect/registry"
 )
 
-// statusInterval is how often a query without epochs checks its connectors for problems.
+// statusInterval is how often a query that is not running any epochs checks its connectors for
+// problems.
 const statusInterval = time.Second
 
-// noticeInterval limits how often a session is reminded of a lasting problem.
+// noticeInterval limits how often a session is notified again of a persistent problem.
 const noticeInterval = time.Minute
 
 // problems are the conditions that need attention but do not stop a query.
@@ -33,7 +34,8 @@ func (st *continuousQuery) findProblems() (p problems) {
 		p.warnings = append(p.warnings, connector.Warning{
 			Text: fmt.Sprintf("%d of the last %d rows were invalid, which exceeds max_rejected_percent (%g)",
 				r.Skipped, r.Read, st.env.MaxRejectedPercent),
-			Hint: "check the source's format and column types; REJECTS INTO records the rows with the reasons",
+			Hint: "check the source's format and column types; use REJECTS INTO to save each invalid row with the " +
+				"reason it was rejected",
 		})
 	}
 	return p

@@ -40,17 +40,17 @@ type continuousQuery struct {
 	out       streamOutput
 	target    *logical.Target   // the INTO target, or nil
 	outbox    *outbox           // nil if the target commits atomically with each epoch
-	deliverer *deliverer        // replaces the outbox field if the target is not a file
+	deliverer *deliverer        // used instead of the outbox field if the target is not a file
 	last      frontier          // frontier of the last epoch
 	altered   bool              // the query resumed from a checkpoint that was written for a different query text
 	epoch     incremental.Epoch // the last epoch
-	held      bool              // some groups are waiting for their windows to close
+	held      bool              // set if some groups are waiting for their windows to close
 	mustRun   bool              // an epoch is due even without new rows
 	hasRun    bool              // an epoch has committed since the query started or resumed
 	total     Counts
 	reported  reportedRowKinds
 	recent    RecentRows
-	problems  problems      // as last reported
+	problems  problems      // the problems that were last reported
 	took      time.Duration // duration of the last epoch
 
 	lastProblemNotice time.Time
@@ -63,9 +63,9 @@ type continuousQuery struct {
 type streamConfig struct {
 	dir      string // store directory for the state; "" to keep the state in memory
 	earlier  string // state directory used by earlier releases, or ""
-	isStored bool   // the state outlives the query, so that it can resume
-	// isTemporary indicates that the query cannot resume. Its directory is removed once the outbox
-	// is empty, even though isStored is set.
+	isStored bool   // set if the state outlives the query, so that the query can resume
+	// isTemporary indicates that the query cannot resume. The query's directory is then removed
+	// once the outbox is empty, even if isStored is set.
 	isTemporary bool
 	startOver   bool                   // discard any saved state and start from the beginning
 	drain       <-chan struct{}        // closed to make the query emit its open windows and stop; may be nil
@@ -78,14 +78,16 @@ type Counts struct {
 	Read                int64 // rows read, including skipped rows
 	Used, Late, Skipped int64
 	Untimed             int64 // rows without an event time, which belong to no window
-	Ahead               int64 // rows dated too far ahead to advance the watermark; most are also counted in Used
-	Furthest            int64 // latest future timestamp, in µs since the Unix epoch
-	Nulled              int64 // rows with values replaced by NULL
+	// rows dated too far in the future to advance the watermark; most are also counted in Used
+	Ahead    int64
+	Furthest int64 // latest future timestamp, in µs since the Unix epoch
+	Nulled   int64 // rows with values replaced by NULL
 }
 
 // Run runs a query until ctx is canceled, its sources end, or its LIMIT is reached.
 func Run(ctx context.Context, q *analyze.Query, sources *Sources, env Env, host Host, h Output) (Result, error) {
-	if opener := sources.opener; opener.Seen == nil { // each epoch reads stored files at the versions that it found
+	// each epoch must read stored files at the versions that its poll found
+	if opener := sources.opener; opener.Seen == nil {
 		opener.Seen = places.NewVersions()
 		defer func() { opener.Seen = nil }()
 	}
@@ -254,8 +256,8 @@ func (st *continuousQuery) isDraining() bool {
 	}
 }
 
-// drainSources releases the rows that sources are holding back, and reports whether there may be
-// new rows.
+// drainSources makes the sources release the rows that they are holding back, and reports whether
+// there may be new rows.
 func (st *continuousQuery) drainSources() (first bool) {
 	for _, path := range st.stream.Paths {
 		if t, ok := st.sources.follows[path].follower.(connector.Drainer); ok && t.Drain() {
@@ -278,8 +280,8 @@ func (st *continuousQuery) runLastEpoch(ctx context.Context, now time.Time) erro
 const lastRewriteTime = 30 * time.Second
 
 // writeStaleResult writes the latest result of a query that was interrupted between two rewrites. A
-// query with a checkpoint does that when it resumes instead. If the epoch fails, the result stays
-// stale, which finishResult reports.
+// query with a checkpoint writes the result when it resumes instead. If the epoch fails, the result
+// stays stale, and finishResult reports that.
 func (st *continuousQuery) writeStaleResult(ctx context.Context) {
 	if ctx.Err() == nil || !st.rewrite.stale || st.cfg.isStored || st.hasUncommittedRuns() {
 		return
@@ -349,8 +351,8 @@ func (st *continuousQuery) isEpochDue(now time.Time) bool {
 // tickInterval is the time between the epochs of a query whose result depends on now().
 const tickInterval = time.Second
 
-// untilRefresh returns the time until the result must be computed or written again although no rows
-// have arrived. The ok result is false if that is never necessary.
+// untilRefresh returns the time until the result must be computed or written again, even if no rows
+// arrive. The ok result is false if that is never necessary.
 func (st *continuousQuery) untilRefresh(now time.Time) (d time.Duration, ok bool) {
 	d = tickInterval
 	if ok = st.info.Ticks && !st.epoch.First; ok {

@@ -19,9 +19,10 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// A resource records that a job may have created something in a source system, such as a
-// replication slot. The record is written first and removed last, so nothing is left behind even if
-// the job is dropped while it is paused or while the system is down.
+// A resource is a record that a job may have created an object, such as a replication slot, in a
+// source system. The record is written before the object is created and removed after the object is
+// deleted. Nothing is therefore left behind, even if the job is dropped while it is paused or while
+// the system is down.
 type resource struct {
 	Folder string // the directory of the job
 	Path   string
@@ -36,11 +37,11 @@ func resourcePrefix(folder string) string { return ResourceDir + shortHash(folde
 
 func shortHash(text string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(text))) }
 
-// newStreamID returns an ID that is unique among all clusters that use the same outside system.
+// newStreamID returns an ID that is unique among all clusters that use the same external system.
 func newStreamID() string { return strings.ToLower(rand.Text()[:20]) }
 
 // resourceID returns the ID of the job's resource for a followed path, recording it if necessary.
-// It returns "" if the path needs none.
+// It returns "" if the path needs no resource.
 func (st *continuousQuery) resourceID(ctx context.Context, path string) (string, error) {
 	if _, owns := st.sources.follows[path].connector.(connector.ResourceOwner); !owns || st.env.Job == nil {
 		return "", nil
@@ -87,7 +88,7 @@ func (st *continuousQuery) releaseUnusedResources(ctx context.Context) {
 	err := releaseResources(ctx, st.sources.opener, resourcePrefix(st.cfg.dir), func(r resource) (bool, error) {
 		return slices.Contains(st.stream.Paths, r.Path), nil
 	})
-	if err != nil { // it is attempted again when the job is dropped
+	if err != nil { // the release is attempted again when the job is dropped
 		st.h.Notice(err.Error())
 	}
 }
@@ -95,8 +96,8 @@ func (st *continuousQuery) releaseUnusedResources(ctx context.Context) {
 // checkTimeout limits how long a listing of jobs waits for another system.
 const checkTimeout = 2 * time.Second
 
-// CheckResources returns the problems with the resources of the job in a directory. A running job
-// reports them itself.
+// CheckResources returns any problems with the resources of the job that owns the given directory.
+// It is not needed for a running job, which reports such problems itself.
 func CheckResources(ctx context.Context, h *places.SessionOpener, dir string) (warnings []connector.Warning) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
@@ -114,8 +115,8 @@ func CheckResources(ctx context.Context, h *places.SessionOpener, dir string) (w
 	return warnings
 }
 
-// ReleaseResources releases the resources of the jobs that no longer exist. The jobExists function
-// is called with a job's directory, after the resource has been found.
+// ReleaseResources releases the resources of the jobs that no longer exist. For each resource that
+// it finds, it then calls the jobExists function with the directory of the resource's job.
 func ReleaseResources(ctx context.Context, h *places.SessionOpener, jobExists func(dir string) (bool, error)) error {
 	return releaseResources(ctx, h, ResourceDir, func(r resource) (bool, error) { return jobExists(r.Folder) })
 }
@@ -134,7 +135,7 @@ func releaseResource(
 	ctx context.Context, h *places.SessionOpener, name string, isUsed func(resource) (bool, error),
 ) error {
 	r, err := readResource(ctx, h.Store, name)
-	if errors.Is(err, fs.ErrNotExist) { // another server has released it
+	if errors.Is(err, fs.ErrNotExist) { // another server has already released the resource
 		return nil
 	} else if err != nil {
 		return err
@@ -147,7 +148,7 @@ func releaseResource(
 		err = owner.ReleaseResource(ctx, r.Path, r.ID)
 	}
 	if err != nil {
-		return fmt.Errorf("cannot clean up in %s after a job: %w", secrets.Mask(r.Path), err)
+		return fmt.Errorf("cannot release a job's resources in %s: %w", secrets.Mask(r.Path), err)
 	}
 	open, err := h.Store.Open(ctx)
 	if err != nil {

@@ -42,7 +42,7 @@ func (st *continuousQuery) resume(ctx context.Context, f *frontier) error {
 		st.total = Counts{Epochs: before.Epochs}
 	}
 	saved := slices.DeleteFunc(st.clocks, func(c *eventClock) bool { return !strings.HasPrefix(c.Notes, "clock") })
-	for _, c := range clocks { // the numbers in the clocks' names depend on the counters, but their order does not
+	for _, c := range clocks { // match the clocks by order, since the numbers in their names depend on the counters
 		if c.Event && len(saved) > 0 {
 			c.latest, c.files, saved = saved[0].latest, saved[0].files, saved[1:]
 		}
@@ -130,8 +130,8 @@ func cannotResumeError(reason error) error {
 }
 
 // checkKeptColumns is called after an epoch of an edited query has failed. If the graph reads
-// aggregates that differ from those in the saved state, it returns an error that explains this.
-// Otherwise it returns nil.
+// aggregates that differ from those in the saved state, the function returns an error that explains
+// this. Otherwise it returns nil.
 func (st *continuousQuery) checkKeptColumns(ctx context.Context, g *dag.Graph) error {
 	for _, stage := range g.Stages {
 		for _, op := range stage.Ops {

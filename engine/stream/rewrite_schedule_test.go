@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// A small result is never delayed, however long its epoch took.
+// A small result is never delayed, no matter how long its epoch took.
 func TestRewritePause(t *testing.T) {
 	began := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	for _, tc := range []struct {

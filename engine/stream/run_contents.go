@@ -9,14 +9,15 @@ import (
 	"github.com/rainsql/rainsql/exec/state"
 )
 
-// A large run is inspected as soon as it is live. Small runs are written by every epoch and soon
-// merged, so inspecting each of them would only add latency.
+// The contents of a large run file are inspected as soon as the run becomes part of the state.
+// Small runs are written by every epoch and are soon merged, so inspecting each of them would only
+// add latency.
 const (
 	minInspectedBytes = 64 << 10
 	inspectInterval   = time.Second
 )
 
-// inspect reads the directories of the live runs whose contents are not known yet.
+// inspect reads the section directory of each live run whose contents are not known yet.
 func (s *runSet) inspect() error {
 	maps.DeleteFunc(s.contents, func(r run, _ []state.Summary) bool { return !slices.Contains(s.live, r) })
 	includeSmall := time.Since(s.inspected) >= inspectInterval
@@ -37,13 +38,14 @@ func (s *runSet) inspect() error {
 	return nil
 }
 
-// isObsolete reports whether a section belongs to a state that was dropped, or has expired.
+// isObsolete reports whether a section of a run has expired or belongs to a state that was dropped.
 func (s *runSet) isObsolete(section state.Summary) bool {
 	bound, expires := s.expiry[section.State]
 	return !slices.Contains(s.states, section.State) || expires && section.HasExpired(bound)
 }
 
-// isMostlyObsolete reports whether rewriting a run on its own would at least halve its size.
+// isMostlyObsolete reports whether rewriting a run, without merging it with others, would at least
+// halve its size.
 func (s *runSet) isMostlyObsolete(r run) bool {
 	var bytes int64
 	for _, section := range s.contents[r] {
@@ -54,8 +56,8 @@ func (s *runSet) isMostlyObsolete(r run) bool {
 	return r.Size >= minInspectedBytes && 2*bytes >= r.Size
 }
 
-// stateSizes returns the stored bytes of each state, by ID. It omits the small runs of the last
-// second.
+// stateSizes returns the stored bytes of each state, by ID. It omits the small runs that were
+// written in the last second.
 func (s *runSet) stateSizes() map[int]int64 {
 	sizes := map[int]int64{}
 	for _, r := range s.live {

@@ -21,10 +21,10 @@ import (
 // that commits after the run was started.
 //
 // The state after an epoch consists of the runs that the epoch's frontier lists, plus the epoch's
-// own runs, which are committed together with the frontier. A merged run counts only once a
-// frontier lists it. Any other run whose EPOCH has committed can never be listed again, and is
-// garbage. This holds even if a second driver is running, because that driver starts from the same
-// frontier or a later one.
+// own runs, which are committed together with the frontier. A merged run becomes part of the state
+// only when a frontier lists it. Any other run is garbage once the epoch in its name has committed,
+// because it can never be listed again. This holds even if a second driver is running, because that
+// driver starts from the same frontier or a later one.
 const (
 	runsDir = "runs/"
 
@@ -88,7 +88,7 @@ type runSet struct {
 	garbage map[string]time.Time // when each run became garbage
 
 	states    []int         // IDs of the states in use
-	expiry    map[int]int64 // expiry bounds after the last epoch, by ID of the state
+	expiry    map[int]int64 // the expiry bound of each state after the last epoch, keyed by state ID
 	contents  map[run][]state.Summary
 	inspected time.Time // when the contents of small runs were last read
 
@@ -115,12 +115,13 @@ const (
 	// mergeWidth is the number of runs of similar size that are merged at a time. Each byte of
 	// state is rewritten about log(size) / log(mergeWidth) times.
 	mergeWidth = 8
-	maxMerges  = 3 // concurrent merges; more than one, so that small merges need not wait for a large one
+	maxMerges  = 3 // maximum concurrent merges; more than one, so that small merges need not wait for a large one
 	// maxRuns is the number of run files at which an epoch waits for the merges to finish. Each
 	// additional run makes lookups slower.
 	maxRuns = 96
-	// minFullMergeBytes is the state size above which the state is merged completely whenever it
-	// has doubled. This bounds the space used by entries that cancel each other out.
+	// minFullMergeBytes is the minimum state size for full merges. Above this size, all runs are
+	// merged whenever the state has doubled. This bounds the space used by entries that cancel each
+	// other out.
 	minFullMergeBytes = 1 << 20
 )
 
@@ -153,8 +154,8 @@ func (s *runSet) adoptMerges(ctx context.Context) error {
 	return nil
 }
 
-// committed adds the runs of an epoch that has committed, and starts any merges that are due. The
-// states and expiry arguments are the new values of the fields with those names.
+// committed is called when an epoch has committed. It adds the epoch's runs and starts any merges
+// that are due. The states and expiry arguments are the new values of the fields with those names.
 func (s *runSet) committed(epoch int64, states []int, expiry map[int]int64, now time.Time) error {
 	s.states, s.expiry = states, expiry
 	files := s.store.runFiles()
@@ -225,7 +226,7 @@ func (s *runSet) nextMerge() []run {
 }
 
 // untilRemoval returns the time until removeGarbage has something to do. The ok result is false if
-// there is no garbage. Waiting for twice the grace period lets one removal cover many epochs.
+// there is no garbage. It waits for twice the grace period, so that one removal covers many epochs.
 func (s *runSet) untilRemoval(now time.Time) (d time.Duration, ok bool) {
 	if len(s.garbage) == 0 {
 		return 0, false
@@ -257,8 +258,8 @@ func (s *runSet) removeGarbage(ctx context.Context, now time.Time) error {
 		case kind == epochRun && needed[epoch]:
 			delete(s.garbage, name) // the next commit finds this garbage again
 		default:
-			// One request removes at most MaxRemove files, and must not end in the middle of an
-			// epoch.
+			// A request can remove at most MaxRemove files, and it must not remove only some of an
+			// epoch's runs.
 			if epoch != lastEpoch && len(paths) >= sdfs.MaxRemove/2 {
 				if err := s.store.remove(ctx, paths); err != nil {
 					return err

@@ -21,7 +21,8 @@ import (
 
 var errNoCheckpoint = errkind.NotFound.New("the directory has no checkpoint; use one that CREATE SAVEPOINT has written")
 
-// maxSnapshotAttempts limits how often CopyCheckpoint starts over because an epoch has committed.
+// maxSnapshotAttempts limits how many times CopyCheckpoint restarts because an epoch has committed
+// during the copy.
 const maxSnapshotAttempts = 200
 
 // CopyCheckpoint copies the latest checkpoint in one directory to another, and returns its epoch.
@@ -61,10 +62,10 @@ func CopyCheckpoint(ctx context.Context, store *sdfs.Store, from, to string) (ep
 	} else {
 		f.SavepointFiles = slices.Sorted(maps.Keys(files))
 	}
-	if f.Outbox != nil { // a restored job must not overwrite the files that the original has delivered
+	if f.Outbox != nil { // a restored job must not overwrite the files that the original job has delivered
 		f.Outbox.ID = newOutboxID()
 	}
-	if f.Delivery != nil { // the target has recorded the later epochs of the original job
+	if f.Delivery != nil { // the target has already recorded the later epochs of the original job
 		f.Delivery.Stream, f.Delivery.ReplacesFirst = newStreamID(), false
 	}
 	text, err := json.Marshal(f)
@@ -81,9 +82,9 @@ func CopyCheckpoint(ctx context.Context, store *sdfs.Store, from, to string) (ep
 	return f.Epoch, err
 }
 
-// omitDelivered removes the outbox files that a job delivers within a short time from the files of
-// its checkpoint. A restored job cannot find out whether they were delivered, and would repeat
-// them.
+// omitDelivered waits briefly for a job to deliver its outbox files, and omits the delivered files
+// from the checkpoint's file list. A restored job cannot find out whether those files were
+// delivered, so it would deliver them again.
 func omitDelivered(ctx context.Context, store *sdfs.Store, dir string, files map[string]*sdfs.File) error {
 	const pause, maxPolls = 100 * time.Millisecond, 50
 	for range maxPolls {
@@ -99,7 +100,7 @@ func omitDelivered(ctx context.Context, store *sdfs.Store, dir string, files map
 			if isOutbox := strings.HasPrefix(name, deliveryDir); isOutbox && exists(name) {
 				isPending = true
 			} else if isOutbox {
-				_ = file.Close() // read-only
+				_ = file.Close() // the file was only read
 				delete(files, name)
 			}
 		}
@@ -113,8 +114,9 @@ func omitDelivered(ctx context.Context, store *sdfs.Store, dir string, files map
 	return nil
 }
 
-// openCheckpoint reads a frontier and opens the other files of its checkpoint, which stay readable
-// if the job removes them. It returns sdfs.ErrConflict if the files changed in the meantime.
+// openCheckpoint reads a frontier and opens the other files of its checkpoint. The open files stay
+// readable even if the job removes them. It returns sdfs.ErrConflict if the files changed in the
+// meantime.
 func openCheckpoint(ctx context.Context, store *sdfs.Store, dir string) (*frontier, map[string]*sdfs.File, error) {
 	infos, err := store.List(ctx, dir+"**")
 	if err != nil {
@@ -147,8 +149,8 @@ func openCheckpoint(ctx context.Context, store *sdfs.Store, dir string) (*fronti
 	return f, files, err
 }
 
-// selectCheckpointFiles parses the frontier among a directory's files. It closes and removes the
-// frontier, and all files that are not part of the checkpoint.
+// selectCheckpointFiles parses the frontier among a directory's files. It closes the frontier and
+// all files that are not part of the checkpoint, and drops them from the list.
 func selectCheckpointFiles(dir string, files map[string]*sdfs.File) (*frontier, error) {
 	file := files[frontierName]
 	if file == nil {
@@ -178,7 +180,7 @@ func selectCheckpointFiles(dir string, files map[string]*sdfs.File) (*frontier, 
 			slices.ContainsFunc(listed, func(r run) bool { return r.Name == runName })) {
 			sizes[runName] = file.Size()
 		} else if !strings.HasPrefix(name, outboxDir) && numberedFiles([]string{name}, "state|clock|count") == nil {
-			_ = file.Close() // read-only
+			_ = file.Close() // the file was only read
 			delete(files, name)
 		}
 	}
@@ -187,6 +189,6 @@ func selectCheckpointFiles(dir string, files map[string]*sdfs.File) (*frontier, 
 
 func closeFiles(files map[string]*sdfs.File) {
 	for _, file := range files {
-		_ = file.Close() // read-only
+		_ = file.Close() // the file was only read
 	}
 }

@@ -25,13 +25,13 @@ type Sources struct {
 	follows  map[string]*followedPath // sources of the current statement, by path
 	resumed  frontier                 // the checkpoint being resumed, or the zero value
 	edited   bool                     // the checkpoint was written by a different version of the query
-	readOnce bool                     // some source cannot be replayed
+	readOnce bool                     // set if any source cannot be replayed
 }
 
 // followedPath is a path that a statement follows.
 type followedPath struct {
 	connector connector.Followable
-	asked     string               // identifies the options in the query
+	asked     string               // identifies the source's options as they are written in the query
 	table     connector.Table      // the table as first described; its columns never change
 	follower  connector.Follower   // nil unless the statement is running
 	splits    []connect.TableSplit // splits of the current epoch
@@ -99,8 +99,8 @@ func (s *Sources) newRows(scan *logical.Scan) *logical.Scan {
 	return &rows
 }
 
-// FollowsAsStream reports whether the checkpoint from which the statement resumes treats a path as
-// a stream of new rows.
+// FollowsAsStream reports whether a path was treated as a stream of new rows in the checkpoint from
+// which the statement resumes.
 func (s *Sources) FollowsAsStream(path string) bool { return s.resumed.Columns[path] != nil }
 
 // skipWording returns the words that follow the number of skipped rows in a notice.
@@ -139,7 +139,7 @@ func (s *Sources) jobFrontier(ctx context.Context, folder string) (*frontier, er
 }
 
 // ResumeJob makes Describe return the columns from the checkpoint of the job in the given
-// directory. This lasts until the returned done function is called. The text argument is the job's
+// directory. This lasts until the returned function is called. The text argument is the job's
 // current script, or "" if the script is about to be replaced.
 func (s *Sources) ResumeJob(ctx context.Context, folder, text string) (done func(), err error) {
 	f, err := s.jobFrontier(ctx, folder)
@@ -154,9 +154,9 @@ func (s *Sources) ResumeJob(ctx context.Context, folder, text string) (done func
 	return func() { s.resumed, s.edited, s.follows = resumed, edited, follows }, nil
 }
 
-// CheckReplacement checks that a job can resume from the checkpoint in a directory, which may be
-// "". It reports whether there is a checkpoint, and describes the states that ALLOW STATE LOSS
-// gives up.
+// CheckReplacement checks that a job can resume from the checkpoint in the given directory. The
+// directory may be "". It reports whether there is a checkpoint, and describes the states that
+// ALLOW STATE LOSS would discard.
 func (s *Sources) CheckReplacement(
 	ctx context.Context, dir string, m *analyze.CreateJob, timeZone string,
 ) (resumes bool, losses []string, err error) {
@@ -175,7 +175,8 @@ func (s *Sources) CheckReplacement(
 	env := Env{Text: m.Text, TimeZone: timeZone, AllowStateLoss: m.AllowStateLoss}
 	r, err := f.resumeStates(info, env, stored.names())
 	if err == nil && m.Savepoint != "" && info.EmitsChanges && info.CopiesChangelog {
-		err = errors.New("the database no longer has the changes after the savepoint, so rows that the original job " +
+		err = errors.New("the source database no longer has the changes made since the savepoint, " +
+			"so rows that the original job " +
 			"wrote later would never be deleted")
 	}
 	if err == nil {

@@ -24,12 +24,14 @@ type stateStore interface {
 	prefix() string
 	// open reads the named state that the last epoch wrote.
 	open(ctx context.Context, name string) (connect.Source, error)
-	// commit is called after an epoch succeeds, and abort after it fails.
+	// The commit method is called after an epoch succeeds. The abort method is called after an
+	// epoch fails.
 	commit(ctx context.Context) error
 	abort()
 	// runFiles returns the sizes of the files in runsDir after the last commit, by name.
 	runFiles() map[string]int64
-	// mergeFiles returns the file access to use for merging runs. It is safe for concurrent use.
+	// mergeFiles returns the file accessor to use for merging runs. The accessor is safe for
+	// concurrent use.
 	mergeFiles() state.Files
 	remove(ctx context.Context, paths []string) error
 	close()
@@ -86,7 +88,7 @@ type storedState struct {
 	dir   string                   // ends with a slash
 	infos map[string]sdfs.FileInfo // state files after the last epoch, by path
 
-	superseded bool // the commit method found another session's checkpoint
+	superseded bool // set if the commit method found another session's checkpoint
 }
 
 // newStoredState lists the existing state files in a directory.
@@ -192,8 +194,8 @@ func (k *storedState) readFile(ctx context.Context, name string) ([]byte, error)
 	return text, errors.Join(err, f.Close())
 }
 
-// removeAll removes all state files. The frontier goes first, because a query cannot resume from a
-// frontier whose runs are missing.
+// removeAll removes all state files. The frontier is removed first, because a query cannot resume
+// from a frontier whose runs are missing.
 func (k *storedState) removeAll(ctx context.Context) error {
 	if err := k.listFiles(ctx); err != nil { // a merge may have added a file
 		return err

@@ -12,8 +12,9 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// A query is bound once, unless it reads bounded tables. The columns and files of such tables are
-// part of the plan, so the query is bound again in the first epoch after a table has changed.
+// A continuous query is normally bound only once. The exception is a query that reads bounded
+// tables. The columns and files of such tables are part of the plan, so the query is bound again in
+// the first epoch after a table has changed.
 
 // Tables describes the bounded tables that were read when a statement was bound.
 type Tables struct {
@@ -38,7 +39,7 @@ type tableWatcher struct {
 
 	viewsRead map[string]viewPosition // by path
 
-	isFrozen      bool      // the statement has been interrupted, so it cannot be bound again
+	isFrozen      bool      // set once the statement has been interrupted; it then cannot be bound again
 	objectsPolled time.Time // when haveChanged last found the followed objects unchanged
 }
 
@@ -163,7 +164,8 @@ func (in epochInputs) NewRows(s *logical.Scan) *logical.Scan { return in.sources
 
 func (in epochInputs) HasChanged(path string) bool {
 	w := in.tables
-	// A view can commit between the poll and the binding, and markRead records the bound position.
+	// A view can commit between the poll and the binding. Use the position that was bound, because
+	// that is what markRead records.
 	if v := w.Views[path]; v != nil && v.position != w.viewsRead[path] {
 		return true
 	}

@@ -29,8 +29,8 @@ type viewFile struct {
 	Dir     string // the job's directory
 }
 
-// A savedView is the part of a frontier that describes the state in which a materialized view's
-// rows are held.
+// A savedView is the part of a frontier that identifies the operator state that holds a
+// materialized view's rows.
 type savedView struct {
 	State  int
 	Schema types.Schema
@@ -47,7 +47,7 @@ type viewPosition struct {
 type View struct {
 	Query   string
 	Columns types.Schema
-	Scan    logical.ViewScan // reads the view's rows; it has no output columns
+	Scan    logical.ViewScan // a scan that reads the view's rows; it has no output columns
 
 	position viewPosition
 	files    map[string]int64 // sizes of the files in the view's runsDir

@@ -35,7 +35,7 @@ func (st *continuousQuery) watermarkOf(clocks []*eventClock, now time.Time) int6
 }
 
 // idleWatermark returns the watermark that IDLE … ADVANCE derives from the system clock, or
-// NoWatermark. It moves in steps, because each step takes an epoch.
+// NoWatermark. The watermark moves in discrete steps, because each step requires an epoch.
 func (st *continuousQuery) idleWatermark(now time.Time) int64 {
 	at := int64(incremental.NoWatermark)
 	for _, c := range st.clocks {
@@ -54,9 +54,9 @@ func (st *continuousQuery) untilIdleWatermarkMoves(now time.Time) (d time.Durati
 
 const defaultPreviewBytes = 4 << 20
 
-// previewWatermark returns the watermark that will follow from the rows of the next epoch, or
-// NoWatermark if it is not worth finding out. An epoch that knows it need not store the rows that
-// would expire right after it, which are most of the rows of a backlog.
+// previewWatermark returns the watermark that will result from the rows of the next epoch, or
+// NoWatermark if computing it is not worthwhile. If an epoch knows this watermark, it need not
+// store the rows that would expire right after the epoch. In a backlog, that applies to most rows.
 func (st *continuousQuery) previewWatermark(ctx context.Context, now time.Time) (int64, error) {
 	if !st.gainsFromPreview() || st.sources.readOnce ||
 		st.bytesToRead() < cmp.Or(st.env.PreviewBytes, defaultPreviewBytes) || st.hasUnseenFiles() {
@@ -64,7 +64,7 @@ func (st *continuousQuery) previewWatermark(ctx context.Context, now time.Time) 
 	}
 	clocks := make([]*eventClock, len(st.clocks))
 	for i, c := range st.clocks {
-		clocks[i] = c.clone() // the epoch can fail and be retried
+		clocks[i] = c.clone() // use a copy, because the epoch can fail and be retried
 		plan := st.stream.Plan.Preview(ctx, c.Clock, epochInputs{st.sources, st.tables}, now)
 		if plan == nil {
 			continue
@@ -93,8 +93,8 @@ func (st *continuousQuery) gainsFromPreview() bool {
 	return len(st.info.Expiry) > 0 || st.info.Closes && !slices.ContainsFunc(st.stream.Paths, isText)
 }
 
-// hasUnseenFiles reports whether a source may have files that the next epoch does not reach. They
-// would hold back the watermark once they are found.
+// hasUnseenFiles reports whether a source may have files that the next epoch will not read. Such
+// files would hold back the watermark once they are found.
 func (st *continuousQuery) hasUnseenFiles() bool {
 	return slices.ContainsFunc(st.stream.Paths, func(path string) bool {
 		fl := st.sources.follows[path]
@@ -112,7 +112,7 @@ func (c *eventClock) clone() *eventClock {
 	return &out
 }
 
-// A previewSink advances a clock by the rows of its statistics.
+// A previewSink receives the rows of a clock's statistics and advances the clock accordingly.
 type previewSink struct{ clock *eventClock }
 
 func (s previewSink) Write(cols []arrow.Array, rows int) error {

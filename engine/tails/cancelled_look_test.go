@@ -117,7 +117,7 @@ func TestCancelledLook(t *testing.T) {
 }
 
 // If a store call fails, the poll returns that error. Later polls find each row once, including the
-// rows of replaced generations that the store retains.
+// rows of replaced file generations that the store still retains.
 func TestBrokenLook(t *testing.T) {
 	of := analyze.Table{Options: connect.Options{Format: "csv"}, Schema: types.Schema{{Name: "id", Type: types.INT}}}
 	const lost = "a.csv was replaced or removed while the query was stopped; rows appended to the old file in that time are lost"

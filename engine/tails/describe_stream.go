@@ -45,7 +45,7 @@ func (f *Files) DescribeStream(
 	if f.opener.Store.HasLogs(path) {
 		return &connector.Table{Options: o, Schema: connector.ResumeColumns(before, shippedlogs.Schema, nil)}, nil
 	}
-	o.Growing = driver.Appendable // files that are not appendable appear atomically
+	o.Growing = driver.Appendable // files that cannot be appended to always appear complete
 	return f.tableFromFirstRows(ctx, p, path, o, before, reading)
 }
 

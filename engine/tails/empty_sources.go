@@ -25,7 +25,7 @@ type awaitedSource struct {
 }
 
 // tableWithoutRows returns the table of an empty source if its columns can be determined without
-// rows. Otherwise it returns the given cause and registers the source so that the script can wait
+// rows. Otherwise it returns the given error and registers the source so that the script can wait
 // for it.
 func (f *Files) tableWithoutRows(
 	ctx context.Context, p places.Place, path string, o connect.Options, earlier types.Schema, cause error,
@@ -96,8 +96,8 @@ func checkTypesKnown(ctx context.Context, src connect.Source, o connect.Options)
 	return nil // other errors are reported when the rows are read
 }
 
-// TakeAwaited returns the number of sources that could not be described since the last call because
-// they had no rows. It also returns a function that blocks until they all have rows.
+// TakeAwaited returns the number of sources that had no rows, and therefore could not be described,
+// since the last call. It also returns a function that blocks until they all have rows.
 func (f *Files) TakeAwaited() (count int, wait func(ctx context.Context, notice func(string)) error) {
 	list := f.awaited
 	f.awaited = nil

@@ -29,13 +29,14 @@ type ExternalTail struct {
 
 	position ExternalPosition
 	taken    []external.FileInfo
-	contents map[string]*ExternalContents // by URL, the contents of the files being read that can still grow
-	unread   []external.FileInfo          // files that were listed but not read yet
-	pause    time.Duration                // delay before the next listing
+	// the contents of the files that are being read and can still grow, keyed by URL
+	contents map[string]*ExternalContents
+	unread   []external.FileInfo // files that were listed but not read yet
+	pause    time.Duration       // delay before the next listing
 }
 
-// An ExternalPosition identifies the files that have been read: all files that were modified before
-// the time in the Before field, plus those listed in the Files field.
+// An ExternalPosition identifies the files that have been read: all files that were modified
+// earlier than the time in the field named Before, plus those listed in the Files field.
 type ExternalPosition struct {
 	Before time.Time
 	Files  map[string]ExternalFile `json:",omitempty"` // keyed by URL
@@ -57,10 +58,12 @@ type ExternalContents struct {
 }
 
 // lateFileTime is the maximum delay between a file's modification time and its first appearance in
-// a listing. A large object's modification time is the start of its upload.
+// a listing. The delay can be long, because the modification time of a large object is the start of
+// its upload.
 const lateFileTime = 7 * 24 * time.Hour
 
-// Limits on the input of one epoch. An epoch always reads at least one file, however large.
+// Limits on the input of one epoch. An epoch always reads at least one file, no matter how large it
+// is.
 const (
 	maxEpochFiles = 1000
 	maxEpochBytes = 1 << 30
@@ -175,8 +178,9 @@ func (t *ExternalTail) inspect(ctx context.Context, r *FileRange, open func(addr
 	if err != nil {
 		return err
 	}
-	defer in.Close()                                       //nolint:errcheck // read-only
-	if formats.CanFollow(r.Name, o) && in.Size() == r.To { // the sizes differ if the server encodes the file
+	defer in.Close() //nolint:errcheck // read-only
+	// the sizes differ if the server applies a content encoding to the file
+	if formats.CanFollow(r.Name, o) && in.Size() == r.To {
 		now, err := identifyContents(in)
 		if before := t.position.Files[r.Name].Contents; err == nil && now != nil && before != nil {
 			r.From, err = before.newRowsStart(in)
@@ -214,8 +218,9 @@ func (w window) ReadAt(p []byte, off int64) (int, error) {
 	return bytes.NewReader(w.bytes).ReadAt(p, off-w.from)
 }
 
-// readEnds reads the start and the end of a file's first size bytes. It returns their fingerprints
-// and the trailing bytes. The fingerprints are nil unless the file is plain text.
+// readEnds reads the start and the end of the first part of a file, up to the given size. It
+// returns the fingerprints of both ends, and the trailing bytes. The fingerprints are nil unless
+// the file is plain text.
 func readEnds(in io.ReaderAt, size int64) (*ExternalContents, window, error) {
 	head, err := windowBefore(in, min(size, comparedObjectBytes))
 	if err != nil || bytes.IndexByte(head.bytes, 0) >= 0 { // the file is compressed or is UTF-16
@@ -236,10 +241,11 @@ func identifyContents(in scan.Input) (*ExternalContents, error) {
 	return c, err
 }
 
-// newRowsStart returns the offset of the first row in a file that was not part of the file's
-// earlier version, c. It returns 0 if the file does not start with that version.
+// newRowsStart returns the offset of the first row in a file that was not part of the earlier
+// version c. It returns 0 if the file does not start with that version.
 func (c *ExternalContents) newRowsStart(in scan.Input) (int64, error) {
-	// A new version of the same size has changed somewhere, even if its ends have not.
+	// A new version that has the same size must have changed somewhere, even if its first and last
+	// bytes are the same.
 	if c.Size <= 0 || c.Size > in.Size() || c.Size == in.Size() && c.Size > 2*comparedObjectBytes {
 		return 0, nil
 	}
@@ -300,8 +306,8 @@ func (t *ExternalTail) SkipPresent(ctx context.Context) error {
 // are the most likely to grow.
 const maxSkippedFingerprints = 100
 
-// identifySkipped records an identity for the contents of each file that is skipped. A file that
-// cannot be inspected is still skipped.
+// identifySkipped records a fingerprint of the contents of each skipped file. A file that cannot be
+// inspected is still skipped.
 func (t *ExternalTail) identifySkipped(ctx context.Context, files []external.FileInfo) error {
 	files = slices.DeleteFunc(files, func(f external.FileInfo) bool {
 		o, err := formats.ResolveOptions(f.Address, f.Address, t.options)

@@ -20,8 +20,8 @@ import (
 const maxEpochBytesOfFile = 256 << 20
 
 // minBytesReadUnchecked is the amount of new data above which an epoch skips the preliminary scan
-// for the last complete row. The scan is skipped only if the epoch can report its end position
-// afterward.
+// for the last complete row. The scan is skipped only if the epoch's end position does not have to
+// be known until after the epoch.
 const minBytesReadUnchecked = 4 << 20
 
 // A LocalTail follows local files. It implements Tail.
@@ -29,7 +29,7 @@ type LocalTail struct {
 	path      string
 	follower  *follow.Follower
 	options   connect.Options
-	exactEnds bool // an epoch's end offsets must be known before it runs
+	exactEnds bool // set if an epoch's end offsets must be known before the epoch runs
 	notice    func(string)
 	keys      newKeyWatcher
 	later     newFileChecker
@@ -56,7 +56,7 @@ func (n *unreadContent) Rest(off int64) {
 	n.rest = min(n.rest, off)
 }
 
-// trailers holds the bytes that a writer adds last to a file, by format.
+// trailers maps each format to the bytes that mark the end of a complete file.
 var trailers = map[string]string{"parquet": "PAR1", "arrow": "ARROW1"}
 
 // NewLocalTail returns a tail that follows the files that match the path, starting at the given
@@ -202,8 +202,8 @@ func (t *LocalTail) MarkRead() {
 	t.taken = nil
 }
 
-// SkipPresent implements Tail. If their format must be read as a whole, files are listed only after
-// they have been unchanged for a short time.
+// SkipPresent implements Tail. A file whose format can be read only in its entirety is listed only
+// after it has been unchanged for a short time.
 func (t *LocalTail) SkipPresent(ctx context.Context) error {
 	known := t.exactEnds
 	t.exactEnds = true // the last row of a large file may be incomplete

@@ -18,8 +18,9 @@ import (
 )
 
 const (
-	keptHeadBytes   = 64 << 10 // leading bytes that are retained, because they may hold a header
-	maxWaitingBytes = 16 << 20 // the writer blocks at this many unread bytes; one long row may exceed it
+	keptHeadBytes = 64 << 10 // leading bytes that are retained, because they may hold a header
+	// the pipe's writer blocks when this many bytes are unread; one long row may exceed the limit
+	maxWaitingBytes = 16 << 20
 )
 
 // A PipeTail follows a pipe or terminal. It reads ahead of the query and buffers only the bytes
@@ -32,16 +33,16 @@ type PipeTail struct {
 
 	mu            sync.Mutex
 	head          []byte // the first keptHeadBytes bytes
-	window        []byte // buffered bytes, starting at the offset in the off field
+	window        []byte // buffered bytes, starting at the offset in the field named off
 	off           int64  // number of bytes consumed by epochs
-	lines         int64  // number of newlines before the offset in the off field
+	lines         int64  // number of newlines before the offset in the field named off
 	err           error  // the read error; io.EOF after a normal end
 	closed        bool
 	more          chan struct{} // closed when more bytes arrive or the pipe ends
 	space         chan struct{} // signaled when the buffer may have space again
 	looked        int64         // size seen by the last FindNewRanges
 	taken         int64         // end of the range from the last FindNewRanges
-	rowIncomplete bool          // the window holds only part of a row and may exceed maxWaitingBytes
+	rowIncomplete bool          // set if the window holds only part of a row; it may then exceed maxWaitingBytes
 }
 
 // NewPipeTail starts reading a pipe. The caller must close the result.
@@ -113,9 +114,9 @@ func (p *PipeTail) readError() error {
 }
 
 // WaitForFirstRows waits for the rows from which the columns are inferred, namely the first row and
-// any that arrive shortly after it. To wait for more rows, call it again and pass the previous
-// PipeHead.Seen as the argument named seen. If the options do not specify a format, the returned
-// options include the detected one.
+// any that arrive shortly after it. To wait for more rows, call it again with the Seen value from
+// the previous PipeHead. If the options do not specify a format, the returned options include the
+// detected one.
 func (p *PipeTail) WaitForFirstRows(ctx context.Context, o connect.Options, seen int64) (PipeHead, error) {
 	if p.closed {
 		return PipeHead{}, places.ReadTwiceError(p.path)

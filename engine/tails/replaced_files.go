@@ -11,10 +11,11 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// unreadReplaced returns the unread range of a file generation that was replaced or removed. In
-// that case, info.Generation is a later generation, or 0 after a removal. Once the old generation
-// has been fully read, the position r advances to the next generation. Reading then continues after
-// the rows that both generations share, or from the start if they share none.
+// unreadReplaced returns the unread range of a file generation that was replaced or removed. The
+// value of info.Generation is a later generation if the file was replaced, or 0 if it was removed.
+// Once the old generation has been fully read, the position r advances to the next generation.
+// Reading then continues after the rows that both generations share, or from the start if they
+// share none.
 func (t *StoreTail) unreadReplaced(
 	ctx context.Context, r *StoreFilePosition, info sdfs.FileInfo,
 ) (p FileRange, err error) {
@@ -61,7 +62,7 @@ func (t *StoreTail) unreadReplaced(
 	return p, nil
 }
 
-// isExtendedBy reports whether the generation that follows f starts with all the contents of f.
+// isExtendedBy reports whether the next generation of file f starts with the entire contents of f.
 // This happens when a growing log is uploaded repeatedly.
 func (t *StoreTail) isExtendedBy(
 	ctx context.Context, r *StoreFilePosition, f *sdfs.File, now sdfs.FileInfo,

@@ -50,8 +50,8 @@ func (b *rememberingByName) OpenLastGeneration(ctx context.Context, l sdfs.LastG
 	return b.remembering.OpenLastGeneration(ctx, l)
 }
 
-// After a file is replaced, the unread rows of the old version get the file name from the saved
-// position, or the source path if no name was saved.
+// After a file is replaced, the unread rows of the old version get their file name from the saved
+// position. If no name was saved, they get the source path.
 func TestNameOfReplacedContent(t *testing.T) {
 	for noted, name := range map[string]string{"old.csv": "old.csv", "": "a.csv"} {
 		b := &rememberingByName{remembering{contents: []string{"id\n1\n2\n", "id\n9\n"}}, name}

@@ -21,7 +21,8 @@ type replacedFiles struct {
 // maxReplacedFiles is the number of replacements of one file that triggers a warning.
 const maxReplacedFiles = 2
 
-// recordRead records that a file was read from the start. It returns a warning for the user, or "".
+// recordRead records that a file was read from the start. It returns a warning for the user, or ""
+// if there is none.
 func (r *replacedFiles) recordRead(name string) string {
 	if r.reported || !connect.IsLocal(name) {
 		return ""

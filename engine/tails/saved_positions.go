@@ -44,9 +44,9 @@ func (s *SavedPositions) Position(path string) connector.Position {
 }
 
 // PositionAmong is like Position, but also finds a table whose URL has been edited, for example to
-// name another broker. The paths argument lists all sources of the edited query. The connector
-// checks that the position belongs to the table, whereas starting over would silently duplicate
-// rows.
+// name another broker. The paths argument lists all sources of the edited query. Reusing the
+// position is safe, because the connector checks that it belongs to the table. Starting from
+// scratch would silently duplicate rows.
 func (s *SavedPositions) PositionAmong(paths []string, path string) connector.Position {
 	if p := s.Position(path); p != nil || registry.Lookup(path).Files {
 		return p
@@ -66,7 +66,8 @@ func tableName(url string) string {
 	return strings.ToLower(strings.Trim(url[strings.LastIndexByte(url, '/')+1:], `"`))
 }
 
-// SavedPath returns the form of a path that a checkpoint stores, which has no password.
+// SavedPath returns a path in the form in which a checkpoint stores it, that is, without a
+// password.
 func SavedPath(path string) string {
 	if registry.Lookup(path).Files {
 		return path
@@ -142,8 +143,9 @@ func (s *SavedPositions) MoveToStore(before, now map[string]sdfs.FileInfo) error
 	return nil
 }
 
-// LeadToSameFiles reports whether the relative paths, resolved in the current working directory,
-// refer to the same files that were followed when dir was the working directory.
+// LeadToSameFiles reports whether the relative paths still refer to the same files. It compares the
+// files in the current working directory with the files that were followed when dir was the working
+// directory.
 func (s *SavedPositions) LeadToSameFiles(ctx context.Context, dir string, paths []string) (bool, error) {
 	for _, path := range paths {
 		if !registry.IsRelative(path) {

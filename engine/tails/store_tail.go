@@ -38,13 +38,13 @@ type StoreTail struct {
 // A StoreFilePosition is the read position in a stored file.
 type StoreFilePosition struct {
 	ID, Generation uint64
-	// Name, Version and size describe the file as it was last seen.
+	// The Name, Version and size fields describe the file as it was last seen.
 	Name    string `json:",omitempty"`
 	Version uint64 `json:",omitempty"`
 	From    int64  // start of the next range
-	Lines   int64  // number of newlines before offset From; 0 if not counted
-	// Tail is the fingerprint of the bytes before offset From. It is compared with any file that
-	// replaces this one.
+	Lines   int64  // number of newlines before the From offset; 0 if they were not counted
+	// Tail is the fingerprint of the bytes before the From offset. It is compared with any file
+	// that replaces this one.
 	Tail *follow.FileFingerprint `json:",omitempty"`
 	// Away is set if the file was fully read and then renamed so that it no longer matches the
 	// path. The position is kept in case the file is renamed back.
@@ -79,7 +79,8 @@ func NewStoreTail(
 // A storePoll is the result of one poll.
 type storePoll struct {
 	ended, ranges []FileRange
-	// Names already in this poll; a second file with the same name waits for the next poll.
+	// names holds the file names that this poll already includes. A second file with the same name
+	// waits for the next poll.
 	names map[string]bool
 }
 
@@ -112,7 +113,7 @@ func (t *StoreTail) FindNewRanges(ctx context.Context) ([]FileRange, error) {
 			return nil, err
 		case more:
 		case info.Generation == 0:
-			delete(t.known, r.ID) // IDs are never reused
+			delete(t.known, r.ID) // it is safe to forget the file, because IDs are never reused
 			l.ended = append(l.ended, FileRange{Name: r.Name, Last: true})
 		default:
 			r.Away = true

@@ -38,13 +38,13 @@ type Tail interface {
 type FileRange struct {
 	Name     string
 	From, To int64
-	Lines    int64 // number of newlines before offset From; 0 if unknown
+	Lines    int64 // number of newlines before the From offset; 0 if unknown
 	Open     func() (scan.Input, error)
 	Last     bool              // no more data is expected after this range
 	Growing  scan.GrowingInput // non-nil if the last row may be incomplete
 
-	ID, Generation uint64 // these identify a stored file, in which case Open is nil
-	Left           bool   // the file has since been replaced or removed
+	ID, Generation uint64 // these fields identify a stored file; the Open field is then nil
+	Left           bool   // set if the file has since been replaced or removed
 	Version        string // version of a remote file, which has no ID
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// These are channel capacities, in batches. When a consumer reads its producers in a specific
-// order, each producer can run ahead by producerQueueBatches.
+// These constants are channel capacities, measured in batches. If a consumer reads from its
+// producers in a specific order, each producer can get ahead by producerQueueBatches batches.
 const (
 	sharedQueueBatches   = 4
 	producerQueueBatches = 8
@@ -24,7 +24,7 @@ type Edge struct {
 	consumers int
 	remote    RemoteEdges
 	common    []*pipe  // one per local consumer, shared by all producers
-	spools    []*spool // one per consumer; used instead of the queues in the common field
+	spools    []*spool // one per consumer; used instead of the queues in the field named common
 	inlets    returnedInlets
 	separate  [][]*pipe // indexed by consumer, then producer, if producers must be kept separate
 }

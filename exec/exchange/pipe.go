@@ -49,7 +49,7 @@ type Receiver interface {
 type outlet interface {
 	send(ctx context.Context, m Message) (op.Flow, error) // takes ownership of the batch
 	isStopped() bool
-	done() // called once by each writer
+	done() // each writer calls this method once, when it has finished
 }
 
 // A messageQueue carries messages from senders to one receiver.
@@ -117,7 +117,7 @@ func (p *pipe) isStopped() bool {
 	}
 }
 
-// done is called once by each writer.
+// done marks one writer as finished. Each writer calls it once.
 func (p *pipe) done() {
 	if p.writers.Add(-1) == 0 {
 		close(p.ch)
@@ -145,8 +145,8 @@ func (p *pipe) receive(ctx context.Context) (m Message, ok bool, err error) {
 	}
 }
 
-// orRemote returns message m if the ok argument is true. Otherwise all writers are done, and it
-// returns the next remaining remote message, if any.
+// orRemote returns message m if the ok argument is true. A false value means that all writers are
+// done. In that case, orRemote returns the next remaining remote message, if any.
 func (p *pipe) orRemote(m Message, ok bool) (Message, bool) {
 	if ok {
 		return m, true

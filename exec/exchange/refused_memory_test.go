@@ -21,8 +21,8 @@ type nothing struct{}
 
 func (nothing) Hold(string, int64, int64) error { return errRefused }
 
-// Selecting a few of many rows that share a long string copies the string, which can exceed the
-// budget. Every sender returns that error.
+// TestRefusedMemory selects a few of many rows that share a long string. Doing so copies the
+// string, which can exceed the budget. Every kind of sender must return that error.
 func TestRefusedMemory(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	texts := array.NewStringViewBuilder(mem)

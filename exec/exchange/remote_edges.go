@@ -27,8 +27,8 @@ func (a RemoteEdges) isLocalConsumer(task int) bool { return a.Consumers == nil 
 // the producer's goroutine.
 type RemoteOutput interface {
 	// Send sends a message and takes ownership of its batch. It blocks while the producer has no
-	// credit (see [Credit]), and returns Enough once the consumer wants no more rows. If it cannot
-	// transmit the message's error, it returns that error.
+	// credit (see [Credit]), and returns Enough once the consumer wants no more rows. If the
+	// message carries an error that cannot be transmitted, Send returns that error.
 	Send(ctx context.Context, m Message) (op.Flow, error)
 	// Stopped reports whether the consumer wants no more rows.
 	Stopped() bool
@@ -56,8 +56,8 @@ type Inlet struct {
 
 // Inlet returns the Inlet for a remote producer and a local consumer. It returns nil if the edge
 // has no such pair or the Inlet was already returned. The consumer's goroutine calls the callback
-// named taken for each message that it dequeues, after which the producer may send another message.
-// The callback must not block.
+// named taken for each message that it dequeues. After that call, the producer may send another
+// message. The callback must not block.
 func (e *Edge) Inlet(producer, consumer int, taken func()) *Inlet {
 	switch {
 	case producer < 0 || producer >= e.producers || consumer < 0 || consumer >= e.consumers,
@@ -70,8 +70,8 @@ func (e *Edge) Inlet(producer, consumer int, taken func()) *Inlet {
 	return &Inlet{to: e.common[consumer], taken: taken}
 }
 
-// returnedInlets records which inlets have been returned. Two inlets for the same producer and
-// consumer would end their queue twice.
+// returnedInlets records which inlets have been returned. An inlet must be returned only once,
+// because two inlets for the same producer and consumer would end their queue twice.
 type returnedInlets struct {
 	mu   sync.Mutex
 	ways map[[2]int]bool

@@ -30,7 +30,7 @@ func (w *wire) Send(ctx context.Context, m Message) (op.Flow, error) {
 		m.Release()
 		return op.Enough, context.Cause(ctx)
 	}
-	w.way <- m // never blocks: the capacity covers the credit
+	w.way <- m // this never blocks, because the channel has room for the entire credit
 	return op.More, nil
 }
 

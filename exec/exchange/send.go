@@ -106,7 +106,7 @@ type hashSender struct {
 	parts   [][]int32
 	allRows []int32
 
-	byKeyGroup bool // each receiver owns a set of key groups of a query's state
+	byKeyGroup bool // if set, each receiver owns a set of key groups of a continuous query's state
 }
 
 func (h *hashSender) Send(ctx context.Context, b *op.Batch) (op.Flow, error) {
@@ -129,7 +129,7 @@ func (h *hashSender) Send(ctx context.Context, b *op.Batch) (op.Flow, error) {
 		if err != nil {
 			return op.Enough, err
 		}
-		// Clear the origin, because OriginRows would alias the slices in the parts field.
+		// Clear the origin, because OriginRows would alias the slices in the field named parts.
 		part.Split, part.Origin, part.OriginRows = -1, nil, nil
 		if _, err := h.to[i].send(ctx, Message{Batch: part, Split: -1}); err != nil {
 			return op.Enough, err

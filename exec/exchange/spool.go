@@ -77,7 +77,7 @@ func (s *spool) send(ctx context.Context, m Message) (op.Flow, error) {
 }
 
 // reserveMemory tries to reserve more bytes for the queue. It leaves three quarters of the query's
-// budget to the operators, because they may be unable to spill.
+// budget to the operators, because some operators cannot spill.
 func (s *spool) reserveMemory(bytes int64) bool {
 	if all := s.budget.Limit(); all > 0 && s.budget.Used()+bytes > all/4 || s.budget.IsUnderPressure() {
 		return false

@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/exec/turns"
 )
 
-// WaitTime accumulates the time that a goroutine spends blocked on exchanges. It applies to
-// contexts created by its With method.
+// WaitTime accumulates the time that a goroutine spends blocked on exchanges. It counts the waits
+// that use a context created by its With method.
 type WaitTime struct{ Spent time.Duration }
 
 type waitingKey struct{}
@@ -38,7 +38,8 @@ func (w *TaskWaitTime) Total(now time.Time) time.Duration {
 type waitsKey struct{}
 
 // CountWaits returns a context whose waits are added to the given counter, as well as to any
-// WaitTime. The counter may be nil. Only one goroutine that uses the context may wait at a time.
+// WaitTime. The counter may be nil. If several goroutines use the context, only one of them may
+// wait at a time.
 func CountWaits(ctx context.Context, w *TaskWaitTime) context.Context {
 	return context.WithValue(ctx, waitsKey{}, w)
 }

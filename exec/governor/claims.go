@@ -7,8 +7,9 @@ import (
 )
 
 const (
-	// claimLifetime is how long a claim counts as usage. After that time, the claimed memory has
-	// been allocated, so any measurement that follows a garbage collection includes it.
+	// claimLifetime is how long a claim counts toward memory usage. By the end of that time, the
+	// claimed memory has been allocated, so it is included in any measurement taken after a garbage
+	// collection.
 	claimLifetime = 200 * time.Millisecond
 	// maxClaimWait is how long a claim waits for earlier claims to expire and for garbage to be
 	// collected.
@@ -45,7 +46,8 @@ func (g *Governor) Hold(purpose string, bytes int64) (release func(), err error)
 		r.Release()
 		return nil, err
 	}
-	// Memory allocated during the hold may still be in use, and no measurement has seen it yet.
+	// When the hold is released, memory that was allocated during the hold may still be in use, and
+	// no measurement has seen it yet.
 	return func() {
 		g.mu.Lock()
 		defer g.mu.Unlock()

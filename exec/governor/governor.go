@@ -12,8 +12,8 @@
 //   - Above 17/16 of the limit, the largest queries are aborted (Track) if a garbage collection
 //     confirms the usage. Above 19/16, they are aborted without waiting for a collection.
 //
-// Code without an account requests permission before a large allocation (Claim, through package
-// headroom).
+// Code that has no memory account requests permission before a large allocation (Claim, through
+// package headroom).
 //
 // The Go runtime's soft limit is adjusted for the memory mapped outside its heap, so garbage cannot
 // take the process past the limit either.
@@ -29,8 +29,9 @@ import (
 	"github.com/rainsql/rainsql/internal/headroom"
 )
 
-// MinProcessBytes is the smallest limit for a whole process. A lower limit applies only to the
-// memory accounts, since an idle server already uses about a third of MinProcessBytes.
+// MinProcessBytes is the smallest limit that is enforced for the whole process. A lower limit
+// applies only to the memory accounts, since an idle server already uses about a third of
+// MinProcessBytes.
 const MinProcessBytes = 192 << 20
 
 // sampleInterval is how often the process is measured.
@@ -131,8 +132,8 @@ func (g *Governor) sample() {
 	g.wantsCollection = false
 	g.mu.Unlock()
 
-	// The size of the live heap dates from the last collection, so it may include finished queries
-	// and miss claimed memory. That only matters when memory is tight.
+	// The size of the live heap was measured at the last garbage collection, so it may include the
+	// memory of finished queries and omit claimed memory. This matters only when memory is tight.
 	var accurateAt time.Time
 	if !isTight {
 		accurateAt = began

@@ -197,7 +197,7 @@ func TestSmallQueriesSurviveAnOvershoot(t *testing.T) {
 	withGovernor(t, func(t *testing.T, g *Governor, _ func(bytes, garbage int64)) {
 		large := g.Memory().Share(0, 0)
 		defer large.Close()
-		if large.Account("join").Set(400*mb) == nil { // the failed request counts until the query ends
+		if large.Account("join").Set(400*mb) == nil { // the failed request counts toward usage until the query ends
 			t.Error("400 MB were granted")
 		}
 		granted := 0

@@ -14,17 +14,17 @@ import (
 type process interface {
 	// measure returns the bytes in use, excluding garbage.
 	measure() int64
-	// collect runs a garbage collection and reports whether it did. It skips the collection if the
-	// last one was too recent, or if nothing has changed and isUrgent is false. The argument named
-	// accounted is the total of all accounts.
+	// collect may run a garbage collection, and reports whether it did. It skips the collection if
+	// the last one was too recent, or if nothing has changed and isUrgent is false. The argument
+	// named accounted is the total of all accounts.
 	collect(accounted int64, isUrgent bool) bool
 }
 
 // executableBytes is the approximate resident size of the executable in a server.
 const executableBytes = 28 << 20
 
-// minCollectionPause is the minimum time between forced collections. The interval is extended so
-// that collections take at most a tenth of the time.
+// minCollectionPause is the minimum time between forced collections. The interval is extended if
+// necessary, so that collections take at most a tenth of the time.
 const minCollectionPause = 100 * time.Millisecond
 
 // Indexes into goProcess.samples.

@@ -57,7 +57,7 @@ func (g *Governor) Admit(ctx context.Context) (release func(), err error) {
 
 // tryAdmit admits a query if the process would stay below the given ceiling. A query is always
 // admitted if no others are running, because waiting would free nothing. The warm-up estimate is
-// only meant to delay queries, so the last attempt ignores it.
+// meant only to delay queries, not to reject them, so the last attempt ignores it.
 func (g *Governor) tryAdmit(
 	buffers *op.Reservation, size, ceiling int64, isLastTry bool,
 ) (ok bool, changed <-chan struct{}) {
@@ -96,8 +96,8 @@ type query struct {
 	isAborted bool
 }
 
-// Track registers a running query until the returned untrack function is called. The usage callback
-// returns the bytes that the query holds. The abort callback is called at most once, with an
+// Track registers a running query until the returned function is called. The usage callback returns
+// the bytes that the query holds. The abort callback is called at most once, with an
 // *op.ExhaustedError. Neither callback may block.
 func (g *Governor) Track(usage func() int64, abort func(error)) (untrack func()) {
 	if g == nil {
@@ -137,7 +137,7 @@ func (g *Governor) abortLargest(excess int64) {
 		if excess <= 0 {
 			return
 		}
-		// isAborted needs no lock, because only the governor's goroutine uses it.
+		// The isAborted field needs no lock, because only the governor's goroutine uses it.
 		excess, c.isAborted = excess-c.holds, true
 		c.abort(&op.ExhaustedError{Operator: "execution", Holds: c.holds, Limit: g.memory.Limit(), All: true})
 	}

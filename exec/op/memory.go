@@ -17,7 +17,7 @@ import (
 // concurrent use.
 type Memory struct {
 	limit       int64
-	isServerCap bool      // the limit is the server's cap, which settings cannot raise
+	isServerCap bool      // the limit is a server-wide cap that settings cannot raise
 	all         *Memory   // the budget shared by all queries, or nil
 	local       memoryUse // usage of the local accounts
 	remote      memoryUse // usage on other nodes, from SetRemoteUsage
@@ -134,8 +134,8 @@ func (m *Memory) trackSmall(before, after int64) {
 	}
 }
 
-// isExceeded reports whether a query must stop growing. The used argument is the query's usage, and
-// the together argument is the usage of all queries.
+// isExceeded reports whether a query must stop growing, given its own usage (used) and the total
+// usage of all queries (together).
 func (m *Memory) isExceeded(together, used int64) bool {
 	if m.limit <= 0 {
 		return false
@@ -233,8 +233,8 @@ func (m *Memory) Hold(function string, more, all int64) error {
 // Recycled is the number of bytes of freed memory that a query keeps for reuse by later batches.
 const Recycled = 32 << 20
 
-// Allocator wraps mem for use by the query's operators and expressions. Those whose output can be
-// larger than their input check the budget before allocating.
+// Allocator wraps mem for use by the query's operators and expressions. If their output can be
+// larger than their input, they check the budget before allocating.
 func (m *Memory) Allocator(mem memory.Allocator) memory.Allocator {
 	return &vec.Limited{Allocator: mem, Budget: m, Function: "batch"}
 }

@@ -29,14 +29,14 @@ type Aggregate struct {
 	table   *hashtable.Table
 	groups  []uint32
 	account *op.Account
-	rest    *rowstore.Partitions // spilled rows of groups that are not in the table, or nil
+	rest    *rowstore.Partitions // spilled rows whose groups are not in the table; may be nil
 	evicted *evictedGroups       // groups evicted from the table to disk, or nil
 	frozen  int64                // bytes held when the table stopped accepting new groups
 	level   int                  // recursion depth of spilling
 	rows    int                  // partial step: rows seen since the last flush
 	passed  int                  // partial step: rows still to pass through ungrouped, because most keys are unique
 	isTried bool                 // partial step: the first trialRows rows have been seen
-	// The operator only counts rows, so a batch's row count may exceed what would fit in memory.
+	// If the operator only counts rows, a batch may stand for more rows than would fit in memory.
 	counts bool
 }
 
@@ -249,8 +249,9 @@ func (c *aggregateState) update(b *op.Batch, groups []uint32, inputs *sharedInpu
 	return c.acc.Update(groups, args)
 }
 
-// groupsOfRows sets out to the group of each row in sel. The all argument lists a superset of those
-// rows, and groups[i] is the group of row all[i]. A nil all argument means every row.
+// groupsOfRows stores the group of each row of sel in the out slice. The slice named "all" is a
+// superset of sel, and groups[i] is the group of row all[i]. If that slice is nil, it stands for
+// every row.
 func groupsOfRows(out, groups []uint32, all, sel []int32) []uint32 {
 	if all == nil {
 		for i, r := range sel {

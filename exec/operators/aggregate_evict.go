@@ -141,8 +141,8 @@ func evictionStep(rows int, bytes int64) int {
 	return int(max(1, min(vec.MaxBatchRows, int64(rows)*evictionStepBytes/max(1, bytes))))
 }
 
-// restoreGroups loads one partition into an empty table. It never needs to spill, because all of
-// the partition's groups fit in memory together before they were evicted.
+// restoreGroups loads one partition into an empty table. It never needs to spill, because the
+// partition's groups were all in memory at the same time before they were evicted.
 func (a *Aggregate) restoreGroups(e *evictedGroups, partition int) error {
 	err := e.keys.EachBatch(partition, func(b *op.Batch) (op.Flow, error) {
 		a.groups = vec.Scratch(a.groups, b.Rows)

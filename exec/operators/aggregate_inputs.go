@@ -15,7 +15,7 @@ import (
 type sharedInputs struct {
 	env    *op.Env
 	exprs  []expr.Expr
-	index  expr.Index // index over exprs
+	index  expr.Index // finds duplicate expressions in exprs
 	evals  evaluators
 	reads  columnReads
 	batch  *op.Batch
@@ -56,7 +56,7 @@ func (s *sharedInputs) setBatch(b *op.Batch) (err error) {
 	return err
 }
 
-// columns returns the values of the given arguments. s retains ownership of them.
+// columns returns the values of the given arguments. The caller must not release them.
 func (s *sharedInputs) columns(at []int) ([]arrow.Array, error) {
 	out := make([]arrow.Array, len(at))
 	for i, k := range at {

@@ -26,7 +26,7 @@ type operatorMaker struct {
 	name        string
 	inputs      int
 	make        func() op.Operator
-	expressions int // cumulative number of expressions, including this operator's
+	expressions int // number of expressions in this operator and all earlier ones
 }
 
 // everyOperator returns every kind of operator, in every mode, for a given value type. Each

@@ -21,8 +21,8 @@ import (
 
 var errCall = errors.New("this call fails")
 
-// failingCalls injects one failure per run. It fails the first call that comes from a call site
-// where no failure has been injected yet.
+// failingCalls injects one failure per run. Each run fails at the first call site that has not
+// failed in an earlier run.
 type failingCalls struct {
 	places map[[callersOfCall]uintptr]bool
 	failed bool // a call has failed in this run

@@ -18,7 +18,7 @@ type FirstRowsSpec struct {
 	By    []int // key columns
 	Keys  []dag.SortKey
 	Most  int64
-	Added int // if nonzero, a column that the operator must add for this spec to apply
+	Added int // if nonzero, the spec applies only if the operator adds this column
 }
 
 // A bufferingOperator is an operator that holds its input rows until the input ends.

@@ -30,8 +30,8 @@ type LimitBy struct {
 	spilled *spilledLimit // nil while all keys fit in the table
 }
 
-// NewLimitBy returns an operator that limits the rows of each key. The skip argument is the offset,
-// and the most argument is the limit.
+// NewLimitBy returns an operator that limits the rows of each key. The "skip" argument is the
+// offset, and the "most" argument is the limit.
 func NewLimitBy(keys []int, most, skip int64) *LimitBy {
 	return &LimitBy{keys: keys, most: most, skip: skip}
 }
@@ -109,7 +109,7 @@ func (l *LimitBy) spillIfShort(columns int) (err error) {
 // each row's input position, which is used to merge the results in order.
 type spilledLimit struct {
 	waiting  *rowstore.Partitions // rows whose keys are not in the table
-	passed   rowstore.Buffer      // rows within the limit whose keys are in the table
+	passed   rowstore.Buffer      // rows that are within the limit and have a key in the table
 	results  sorter.Runs
 	position int // index of the position column
 	next     int64

@@ -9,7 +9,7 @@ import (
 )
 
 // Number appends two INT columns: a constant epoch, and a number that increases with each row. The
-// upper bits of that number are the row's split or the task, so tasks never produce the same
+// upper bits of that number identify the row's split or the task, so tasks never produce the same
 // number.
 type Number struct {
 	op.Base
@@ -18,8 +18,8 @@ type Number struct {
 	bySplit    bool
 }
 
-// NewNumber returns a Number operator for one task of an epoch. If bySplit is set, the numbers
-// follow the order of the source, as those of Position do.
+// NewNumber returns a Number operator for one task of an epoch. If bySplit is set, the rows are
+// numbered in source order, as in the Position operator.
 func NewNumber(epoch int64, task int, bySplit bool) *Number {
 	return &Number{epoch: epoch, row: int64(task) << rowBits, bySplit: bySplit}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/exec/op"
 )
 
-// spillIfShort is called after each batch. The grown flag indicates whether the table may have
+// spillIfShort is called after each batch. The "grown" flag indicates whether the table may have
 // grown. If memory is short, it stops adding keys to the table, so equal rows are either all in
 // memory or all on disk.
 func (s *SetOp) spillIfShort(grown bool, columns int) (err error) {
@@ -30,7 +30,7 @@ func (s *SetOp) spillIfShort(grown bool, columns int) (err error) {
 	return err
 }
 
-// spillUnknownKeys spills the rows of an input whose key is not in the table.
+// spillUnknownKeys spills the input rows whose keys are not in the table.
 func (s *SetOp) spillUnknownKeys(input int, b *op.Batch, keys []arrow.Array) error {
 	to := s.spilled.Probe
 	if input == 1 {

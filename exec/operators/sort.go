@@ -103,8 +103,8 @@ func (s *Sort) Close() error {
 	return s.runs.Close()
 }
 
-// emitRows pushes the given rows of cols in batches, and passes the running count to the emitted
-// callback.
+// emitRows pushes the given rows of cols in batches. It reports the number of rows pushed so far to
+// the "emitted" callback.
 func emitRows(
 	ctx context.Context, env *op.Env, cols []arrow.Array, rows []int32, out op.Output, emitted func(rows int),
 ) error {

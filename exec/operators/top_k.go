@@ -84,8 +84,8 @@ func (t *TopK) candidates(b *op.Batch) []int32 {
 	return kept
 }
 
-// rowsWithinOwnBound drops the rows that an integer first key alone shows to be no better than the
-// worst row held. It is much faster than a comparator.
+// rowsWithinOwnBound compares only the first sort key, which must be an integer, and drops the rows
+// that are clearly no better than the worst row held. It is much faster than a full comparator.
 func (t *TopK) rowsWithinOwnBound(rows []int32, a arrow.Array) []int32 {
 	bound, isInteger := conditionValueAt(t.bound[0], t.bound[0].Len()-1).(int64)
 	if !isInteger || a.DataType().ID() != arrow.INT64 || !vec.ValidityOf(a).None() {

@@ -282,7 +282,7 @@ func TestWindowRanks(t *testing.T) {
 	})
 }
 
-// checkWindow runs a window operator and compares each result with the value from the want
+// checkWindow runs a window operator and compares each result with the value from the "want"
 // function. That function receives the row, the sorted rows of its partition, and the item index.
 func checkWindow(t *testing.T, spec *dag.Window, rows []row, want func(row int, part []int, item int) any) {
 	t.Helper()

@@ -10,9 +10,9 @@ import (
 // A Buffer sorts entries that arrive in any order, spilling them to temporary runs on request. The
 // zero value is ready to use. It is not safe for concurrent use.
 type Buffer struct {
-	// Limit, if positive, allows the buffer to drop all but that many entries of each key, which
-	// must have positive weights. The entries that tie with the last of them are kept if Ties is
-	// set.
+	// Limit, if positive, allows the buffer to keep only the first Limit entries of each key. All
+	// weights must then be positive. If Ties is set, entries that tie with the last kept entry are
+	// also kept.
 	Limit int64
 	Ties  bool
 
@@ -109,7 +109,7 @@ func (b *Buffer) sortInMemory(singlePass bool) *Cursor {
 		return &Cursor{}
 	}
 	for _, g := range m.groups {
-		if g != nil && m.singlePass { // a failed spill has left slots that are shared
+		if g != nil && m.singlePass { // a failed spill left the groups sharing their slots
 			g.slots = nil
 		}
 	}

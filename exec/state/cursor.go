@@ -37,7 +37,7 @@ func (c *Cursor) Clone() *Cursor { return c.Plus(&Cursor{}) }
 // Err returns the first error. After an error, Next returns false.
 func (c *Cursor) Err() error { return c.err }
 
-// Seek positions the cursor before the first entry whose key is not less than from.
+// Seek positions the cursor before the first entry whose key is not less than the given key.
 func (c *Cursor) Seek(from []byte) {
 	c.key, c.active = nil, c.active[:0]
 	for _, s := range c.all {
@@ -82,8 +82,8 @@ func (c *Cursor) activate(s *sectionCursor, err error) {
 	c.active[at] = s
 }
 
-// checkEntry reports whether a section that has moved has an entry for the cursor. It records the
-// error of that move.
+// checkEntry is called after a section's cursor has moved. It reports whether that section is now
+// at an entry that c should return, and records any error from the move.
 func (c *Cursor) checkEntry(s *sectionCursor, err error) bool {
 	if err != nil && c.err == nil {
 		c.err = err
@@ -136,7 +136,7 @@ func (c *Cursor) Next() bool {
 type sectionCursor struct {
 	run     *run
 	section *section
-	memory  *memoryRun // if not nil, entries come from here, with one block for each key group
+	memory  *memoryRun // if not nil, the source of the entries, with one block per key group
 
 	index *chunkIndex // nil until the first seek
 	block *block      // nil until a block of the current chunk is loaded

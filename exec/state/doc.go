@@ -2,9 +2,9 @@
 // epoch writes only what it changes.
 //
 // A state is a multiset of rows, grouped by key. It is stored as immutable sorted runs of entries.
-// Each entry has a weight, which is the number of copies of its row that the run adds, or removes
-// if the weight is negative. The contents of a state are the sum of its runs, so runs can be read
-// and merged in any order.
+// Each entry has a row and a weight. A positive weight adds that many copies of the row, and a
+// negative weight removes copies. The contents of a state are the sum of its runs, so runs can be
+// read and merged in any order.
 //
 // An epoch writes one run file per process and commits it with the epoch's checkpoint. The file has
 // one section for each task of each operator whose state changed. The query's driver merges runs in

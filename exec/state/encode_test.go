@@ -16,7 +16,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// ascending lists values of each type as JSON, in strictly ascending SQL order with NULL last.
+// ascending lists sample values of each type as JSON. They are in strictly ascending SQL order,
+// with NULL last.
 var ascending = map[string]string{
 	"BOOL":     `[false, true, null]`,
 	"TINYINT":  `[-128, -1, 0, 1, 127, null]`,

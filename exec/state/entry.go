@@ -43,8 +43,8 @@ var (
 // entries that cursors return stay valid.
 type block struct {
 	data []byte
-	// pages is used instead of data by a Buffer, which can then grow without copying. The upper
-	// bits of a slot's start select the page.
+	// A Buffer stores entries in the pages field instead of the data field, so that it can grow
+	// without copying. The upper bits of a slot's start offset select the page.
 	pages [][]byte
 	slots []slot
 }

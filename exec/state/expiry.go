@@ -5,9 +5,10 @@ import (
 	"math"
 )
 
-// The entries of a state can expire. Their first sort key is then an integer or a timestamp, and an
-// entry has expired once that value is below the state's bound. Bounds never decrease. An expired
-// entry is not deleted. Instead, readers skip it, and merges and new runs omit it.
+// The entries of a state can expire. In that case, each entry's first sort key is an integer or a
+// timestamp, and the entry expires when that value falls below the state's expiry bound. Bounds
+// never decrease. An expired entry is not deleted. Instead, readers skip it, and merges and new
+// runs omit it.
 
 // An expiry is the encoded bound of a state, or nil if its entries do not expire.
 type expiry []byte
@@ -61,7 +62,7 @@ func (r *Reader) Summaries() (list []Summary, err error) {
 }
 
 // LatestExpiry returns an upper bound for the expiry of the cursor's entries. It is the minimum
-// integer if there are no entries, and the maximum if they do not expire.
+// integer if there are no entries, and the maximum integer if the entries do not expire.
 func (c *Cursor) LatestExpiry() int64 {
 	latest := int64(math.MinInt64)
 	for _, s := range c.all {

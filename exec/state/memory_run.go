@@ -17,7 +17,8 @@ type memoryRun struct {
 
 	limit int64 // see Buffer.Limit
 	ties  bool
-	// singlePass is set if only one cursor reads the run, in order. The groups then share slots.
+	// singlePass is set if only one cursor reads the run, in order. In that case, all groups share
+	// one slice of slots.
 	singlePass bool
 	sorter     slotSorter
 }
@@ -42,7 +43,7 @@ const (
 // freePages holds the pages of spilled runs, so that refilling a buffer does not allocate.
 var freePages = sync.Pool{New: func() any { return new([pageSize]byte) }}
 
-// groupOf returns the index of the group that holds the entries that start with data.
+// groupOf returns the index of the key group for entries with the given prefix.
 func groupOf(data []byte) int {
 	if len(data) == 0 {
 		return 0
@@ -60,7 +61,7 @@ func (m *memoryRun) add(e *Entry) (full bool) {
 	}
 	need, last := maxHeaderBytes+len(e.Data), len(g.pages)-1
 	if last < 0 || len(g.pages[last])+need > min(cap(g.pages[last]), pageSize) {
-		// The first pages are small, because most epochs are.
+		// Start with small pages, because most epochs have little data.
 		size := max(need, min(pageSize, 128+g.bytes))
 		if size == pageSize {
 			g.pages = append(g.pages, freePages.Get().(*[pageSize]byte)[:0])

@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/exec/state"
 )
 
-// The entries are spread over some key groups, share long prefixes, and are sometimes larger than a
+// The test entries span several key groups and share long prefixes. Some of them are larger than a
 // page.
 func TestBufferSortsAcrossKeyGroups(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))

@@ -20,7 +20,7 @@ import (
 //   - A chunk index holds the key filter of up to chunkBlocks blocks, and a pageRef for each block.
 //   - The directory, which is the last page, lists the sections. For each section it holds the ID
 //     of the state, the first key, a pageRef for each chunk index, the size of its pages, and the
-//     greatest sort keys if its entries expire. Format 1 lacks the last two.
+//     greatest sort keys if its entries expire. Format 1 lacks the last two fields.
 //
 // The trailer consists of the directory's size as four bytes, and runMagic. Sections are written
 // concurrently, so their pages may be interleaved.
@@ -59,7 +59,7 @@ type RunWriter struct {
 	name  string
 	ctx   context.Context // must outlive the tasks, because Commit runs after they have ended
 
-	isTemporary bool // the run is read back at once, so compressing it would take longer than it saves
+	isTemporary bool // the run is read back immediately, so it is not worth compressing
 
 	mu        sync.Mutex
 	file      Output
@@ -174,7 +174,7 @@ type SectionWriter struct {
 	lastKey  []byte
 	block    []byte
 	page     []byte   // scratch buffer
-	entries  int      // number of entries in block
+	entries  int      // number of entries in the current block
 	hashes   []uint64 // hashes of the keys in the current chunk
 	blocks   []pageRef
 	chunks   []pageRef

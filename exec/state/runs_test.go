@@ -25,7 +25,7 @@ func entry(data string, weight int64) state.Entry {
 	return state.Entry{Data: []byte(data), KeyEnd: keyBytes, RowAt: keyBytes, Weight: weight}
 }
 
-// read returns the remaining entries of a cursor, in the same format as the expected function.
+// read returns the remaining entries of a cursor, in the format that expected() returns.
 func read(t *testing.T, c *state.Cursor) (list []string) {
 	t.Helper()
 	for c.Next() {

@@ -15,7 +15,8 @@ type sortItem struct {
 // sortItemBytes is the memory that sorting needs for each entry, besides a second slot.
 const sortItemBytes = 2 * 16
 
-// minRadixItems is the number of items from which a radix sort is faster than comparisons.
+// minRadixItems is the minimum number of items for which a radix sort is faster than a comparison
+// sort.
 const minRadixItems = 48
 
 // A slotSorter holds the scratch space for sorting blocks.
@@ -78,8 +79,8 @@ func digitsAt(data []byte, at int) uint64 {
 // maxRadixDepth bounds the recursion for entries with a long common prefix.
 const maxRadixDepth = 64
 
-// sortFrom sorts items whose entries agree in their first depth bytes. An entry that is shorter
-// counts as padded with zeros, which is harmless because no entry is a prefix of another.
+// sortFrom sorts items whose entries share a prefix of the given depth in bytes. Shorter entries
+// are treated as padded with zeros, which is harmless because no entry is a prefix of another.
 func sortFrom(b *block, items, scratch []sortItem, depth int) {
 	if depth >= maxRadixDepth {
 		slices.SortFunc(items, func(x, y sortItem) int {
@@ -122,7 +123,8 @@ func sortByInsertion(items []sortItem) {
 	}
 }
 
-// sortByDigits is a radix sort that skips the bytes in which no bit of varying is set.
+// sortByDigits is a radix sort. The "varying" mask marks the bits that differ between items, and
+// bytes with no such bits are skipped.
 func sortByDigits(items, scratch []sortItem, varying uint64) {
 	from, to := items, scratch
 	for shift := 0; shift < 64; shift += 8 {

@@ -25,7 +25,7 @@ type tempFile struct {
 	owner *TempFiles
 	name  string
 	data  []byte   // the contents, until they exceed smallRunBytes
-	disk  *os.File // nil while the contents are in data
+	disk  *os.File // nil while the contents are in memory
 	size  int64
 }
 

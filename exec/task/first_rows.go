@@ -19,7 +19,7 @@ type downstreamOperator struct {
 	from  []int // maps each column to the starting operator's column, or to -1; nil if unchanged
 }
 
-// nextOperator returns the operator that consumes the output of the operator a. The ok result is
+// nextOperator returns the operator that consumes the given operator's output. The ok result is
 // false if the rows go to several consumers or lose their order.
 func (r *execution) nextOperator(a downstreamOperator) (next downstreamOperator, ok bool) {
 	for i, o := range a.stage.Ops {

@@ -10,7 +10,7 @@ import (
 // boundConditions returns the scan conditions whose values are determined at run time. Rows that
 // feed a top-k must not sort after its worst row. Rows that probe a join must have keys within the
 // range of its build side. The bounds are registered in r for the operators to update. The top-k
-// bound, if there is one, is also returned in the result named first.
+// bound, if there is one, is also returned separately as the "first" result.
 func (r *execution) boundConditions(st *dag.Stage, at int, s *dag.Scan) (where []connect.Condition, first *topKBound) {
 	a, ok := r.nextOperator(downstreamOperator{stage: st, at: at})
 	for ; ok && a.stage == st; a, ok = r.nextOperator(a) {
@@ -48,8 +48,8 @@ func (r *execution) boundConditions(st *dag.Stage, at int, s *dag.Scan) (where [
 	return nil, nil
 }
 
-// joinChainConditions returns the conditions for a join, and for the joins in the same stage that
-// its rows go on to probe.
+// joinChainConditions returns the scan conditions for a join and for the later joins in the same
+// stage that its output rows probe.
 func (r *execution) joinChainConditions(a downstreamOperator, s *dag.Scan) (where []connect.Condition) {
 	for st, ok := a.stage, true; ok && a.stage == st && len(where) < maxJoinConditions; a, ok = r.nextOperator(a) {
 		switch spec := st.Ops[a.at].Spec.(type) {

@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// A rangeLearner records, for each split that a task reads, the minimum and maximum of a top-k's
-// first sort key. Later queries use these ranges.
+// A rangeLearner records the minimum and maximum of a top-k's first sort key in each split that a
+// task reads. Later queries use these ranges.
 type rangeLearner struct {
 	source connect.RangeLearner
 	column int // column index in the source

@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// nexmarkLeaf yields generated Nexmark events. Each block of events is a split. A leaf generates
-// one block in every n, where n is its step field.
+// nexmarkLeaf yields generated Nexmark events. Each block of events is a split. Each leaf generates
+// every nth block, where n is its step field.
 type nexmarkLeaf struct {
 	spec  *dag.Nexmark
 	block int

@@ -17,7 +17,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// withoutRejectColumns returns the columns of a scan that its source must produce.
+// withoutRejectColumns returns the scan's columns except for the reject columns, which the source
+// does not produce.
 func withoutRejectColumns(columns []connect.Column) []connect.Column {
 	if n := len(columns); n > 0 && columns[n-1].Pseudo == connect.PseudoRejectedReason {
 		return columns[:n-len(connect.RejectPseudos())]
@@ -25,8 +26,8 @@ func withoutRejectColumns(columns []connect.Column) []connect.Column {
 	return columns
 }
 
-// A rejectReader adds the columns of REJECTS INTO to the batches of a reader, and returns the rows
-// that the reader rejects in separate batches. See connect.RejectPseudos.
+// A rejectReader wraps a reader and adds the REJECTS INTO columns to its batches. Rejected rows are
+// returned in separate batches. See connect.RejectPseudos.
 type rejectReader struct {
 	connect.Reader
 	scan    connect.Scan
@@ -55,7 +56,7 @@ func (r *rejectReader) Next() (*connect.Batch, error) {
 		return nil, io.EOF
 	}
 	b, err := r.Reader.Next()
-	// A reader finds malformed rows before it finds invalid values.
+	// Sort the rejects, because a reader reports malformed rows before it reports invalid values.
 	slices.SortStableFunc(r.pending, func(a, b connect.Reject) int { return cmp.Compare(a.Offset, b.Offset) })
 	if r.isDone = errors.Is(err, io.EOF); r.isDone {
 		return r.Next()

@@ -40,8 +40,8 @@ func (t *task) asRowError(ctx context.Context, n *opNode, split int, err error) 
 // errSentToReceivers ends a task that has forwarded its error to the receivers of its rows.
 var errSentToReceivers = errors.New("the error was forwarded to the downstream tasks")
 
-// sendError forwards a row error to the receivers, which fail only if they need the bad row. They
-// may not need it, because tasks read ahead and earlier splits may satisfy a LIMIT.
+// sendError forwards a row error to the receivers, which fail only if they need the bad row. The
+// row might not be needed, because tasks read ahead and earlier splits may satisfy a LIMIT.
 func (t *task) sendError(ctx context.Context, err error) error {
 	var fault *rowError
 	if errors.As(err, &fault) && t.out.sendError(ctx, fault.split, err) {

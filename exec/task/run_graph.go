@@ -24,14 +24,15 @@ type Opener interface {
 	// sink is committed or aborted.
 	NewSink(ctx context.Context, path string, schema types.Schema, o connect.Options) (connect.Sink, error)
 	// NewJoint starts a target that the tasks of a stage write in parallel. The tasks argument
-	// lists those that run in this process. ctx is the context passed to Start, and stays valid
+	// lists the tasks that run in this process. ctx is the context passed to Start, and stays valid
 	// until the target is committed or aborted.
 	NewJoint(ctx context.Context, path string, schema types.Schema, o connect.Options, sharing connect.Sharing,
 		tasks []int) (connect.JointTarget, error)
 	// StartProgram starts an external program, if programs are allowed.
 	StartProgram(ctx context.Context, p *connect.Program, mem memory.Allocator) (connect.Process, error)
 	// Commit is called once, after all sinks have committed. Storage that can publish several files
-	// atomically may defer publishing until then, and publishes none of them if the commit fails.
+	// atomically may defer publishing until then, in which case no file is published if the commit
+	// fails.
 	Commit(ctx context.Context) error
 }
 
@@ -50,7 +51,7 @@ type Runtime struct {
 	MemoryLimit int64            // bytes that the tasks may hold on each server; 0 for the default
 	LowPriority bool             // schedule other queries first
 	OnWaiting   func(waits bool) // called when the query starts or stops waiting for slots; may be nil
-	Validate    []dag.InputFile  // file versions that must be current, or the run fails with dag.ErrChanged
+	Validate    []dag.InputFile  // input file versions; the run fails with dag.ErrChanged if any is outdated
 }
 
 // WrittenFile is a file that a query wrote.

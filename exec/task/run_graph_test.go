@@ -22,8 +22,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// numbers is a source with the given number of splits, each with one batch of rowsPerSplit numbers.
-// The function in its at field, if any, is called before each batch.
+// numbers is a test source. Each of its splits has one batch of rowsPerSplit numbers. If the "at"
+// hook is set, it is called before each batch.
 type numbers struct {
 	splits int
 	length int64 // reported length of each split
@@ -333,7 +333,7 @@ func TestFirstFaultWins(t *testing.T) {
 					<-reached // let another task fail first
 				}
 				return errors.New("fault at 2")
-			case 3: // close enough to split 2 that no queue fills while split 2 waits
+			case 3: // near split 2, so that no queue fills up while split 2 is blocked
 				close(reached)
 				return errors.New("fault at 3")
 			}

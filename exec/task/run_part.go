@@ -171,8 +171,8 @@ func (p *Running) Run(outer context.Context) error {
 	return first
 }
 
-// errEnoughRows stops the tasks whose rows are no longer needed. It is needed because a task whose
-// filter drops every row would never receive Enough.
+// errEnoughRows stops the tasks whose rows are no longer needed. Enough alone is not sufficient,
+// because a task whose filter drops every row would never receive it.
 var errEnoughRows = errors.New("all requested rows were produced")
 
 // finalTaskCount returns the number of final tasks, or -1 if any of them is remote.

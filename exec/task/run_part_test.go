@@ -96,7 +96,7 @@ func TestFailed(t *testing.T) {
 	}
 }
 
-// closed is a receiver whose producers have all finished.
+// closed is a fake receiver whose producers have all finished.
 type closed struct{}
 
 func (closed) Next(context.Context) (exchange.Message, error) { return exchange.Message{}, io.EOF }

@@ -28,8 +28,8 @@ func tally(n int) connect.SplitCounts {
 	return connect.SplitCounts{Quotes: int64(n), Lines: int64(10 * n)}
 }
 
-// The Before method sums the counts of earlier splits in the same file. It waits for any such split
-// that a reader is still counting.
+// The Before method sums the counts of earlier splits in the same file. If a reader is still
+// counting one of those splits, it waits for the result.
 func TestBefore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewSplitCoordinator(splitsOf(3, 1, 3))

@@ -25,7 +25,7 @@ type splitState struct {
 	taken  bool                // a reader is about to count the split
 	left   bool                // the reader withdrew without counting the split
 	done   bool                // the split has been counted
-	summed bool                // the before field is valid
+	summed bool                // the "before" field has been computed
 	tally  connect.SplitCounts // counts of this split
 	before connect.SplitCounts // total counts of the file's earlier splits
 }
@@ -158,14 +158,14 @@ func (s *SplitCoordinator) Before(ctx context.Context, split int) (connect.Split
 }
 
 // countsOrChange returns the result of the Before method if it is available, or else a channel to
-// wait on. The result named free reports whether the awaited split is unclaimed.
+// wait on. The "free" result reports whether the awaited split is unclaimed.
 func (s *SplitCoordinator) countsOrChange(
 	split int,
 ) (t connect.SplitCounts, upto int, changed <-chan struct{}, free bool) {
 	s.counting.Lock()
 	defer s.counting.Unlock()
 	at := min(max(split, 0), len(s.splits)-1)
-	for !s.splits[at].summed { // stops at the file's first split, if not earlier
+	for !s.splits[at].summed { // the loop stops at the file's first split at the latest
 		at--
 	}
 	one := &s.splits[at]

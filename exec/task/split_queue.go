@@ -15,7 +15,7 @@ import (
 
 // A splitQueue holds a scan's source and distributes its splits to the local tasks.
 type splitQueue struct {
-	kept     bool // the source is stream state, so its rows do not count as read
+	kept     bool // the source holds stream state, so its rows are not counted as input
 	source   connect.Source
 	scan     connect.Scan
 	columns  []connect.Column // scan.Columns, followed by any columns of REJECTS INTO
@@ -24,7 +24,7 @@ type splitQueue struct {
 
 	ctx      context.Context // outlives individual tasks, because they share split counts
 	cancel   context.CancelFunc
-	counter  connect.CountingSource // nil if splits need not be counted in advance
+	counter  connect.CountingSource // counts splits in advance; nil if that is not needed
 	counting sync.WaitGroup
 
 	topK     *topKBound                // bound of the downstream top-k, or nil

@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// shut is a single-file source that cannot be opened.
+// shut is a fake single-file source that fails to open.
 type shut struct {
 	Opener
 	connect.CountingSource

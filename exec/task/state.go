@@ -26,7 +26,8 @@ type epochState struct {
 func (r *execution) stateStore() (*state.Store, error) {
 	opener, ok := r.rt.Opener.(StateOpener)
 	if !ok {
-		return nil, errors.New("continuous queries and materialized views require a state store, and there is none")
+		return nil, errors.New("continuous queries and materialized views require storage for their state, " +
+			"but none is available")
 	}
 	return opener.States(), nil
 }

@@ -53,7 +53,7 @@ func TestSnapshots(t *testing.T) {
 	}
 }
 
-// nowhere is a RemoteOutput for parts that never run.
+// nowhere is a stub RemoteOutput for graph parts that never run.
 type nowhere struct{ exchange.RemoteOutput }
 
 func (nowhere) Done() {}

@@ -33,8 +33,8 @@ type opNode struct {
 	sated     bool         // the operator returned Enough for its only input
 	send      *taskOutputs // the task's outputs, to which the root node sends its rows
 	meter     *Meter       // nil if measurement is disabled
-	clock     *stepClock   // shared by the task's nodes
-	turn      *turns.Turn  // shared by the task's nodes
+	clock     *stepClock   // the task's clock, shared by its nodes
+	turn      *turns.Turn  // the CPU scheduling state, shared by the task's nodes
 	batchRows int          // rows in a full output batch
 	stateful  bool         // the operator needs all of its input, even if its output is not wanted
 	last      bool         // the node writes to a file or to the caller
@@ -126,7 +126,7 @@ type task struct {
 }
 
 // buildTask creates a task and its operators from the specs of a stage. If the replay leaf is not
-// nil, the task reads from it instead of from its scan and discards its output.
+// nil, the task reads from that leaf instead of its scan, and its output is discarded.
 func (r *execution) buildTask(ctx context.Context, st *dag.Stage, index int, replay leaf) (*task, error) {
 	t := &task{stage: st, index: index, clock: &stepClock{}, count: &taskCounter{}}
 	t.out = &taskOutputs{meters: r.meters.edgeMeters(st.ID), clock: t.clock, count: t.count}

@@ -13,9 +13,9 @@ import (
 // A top-k lets its scan skip the rows that sort after the worst row it holds. That alone does not
 // help SORT ts DESC LIMIT n over a time-ordered log, where every batch replaces all held rows. The
 // scan therefore first reads the most promising split. It chooses that split by statistics, or
-// takes the last split if there are none. Those rows go through a separate top-k whose only effect
-// is to set the bound. All splits are then read as usual, so neither the result nor the order of
-// ties depends on this step.
+// takes the last split if there are none. The rows of that split go through a separate top-k whose
+// only effect is to set the bound. All splits are then read as usual, so neither the result nor the
+// order of ties depends on this step.
 //
 // Text files have no statistics. If a file has a stable identity, as a stored file does, its source
 // caches the key's range in each split (connect.SplitRanges). Later top-k queries skip the splits
@@ -74,7 +74,7 @@ const (
 	minSplits               = 8       // with fewer splits, reading them all is just as fast
 	minSplitsWithStatistics = 2       // minimum number of splits if the source has split statistics
 	maxSplitsForBound       = 8       // maximum number of splits that are read twice
-	maxCountedAhead         = 1 << 30 // maximum size of a source whose splits are counted just to find a bound
+	maxCountedAhead         = 1 << 30 // maximum source size for counting splits only to find a bound
 )
 
 // findTopKBound sets the bound of a top-k by reading the most promising splits.

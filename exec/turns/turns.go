@@ -46,7 +46,7 @@ type Pool struct {
 	long    turnClass
 	holders map[*Turn]struct{}
 	users   map[string]*user
-	oldest  time.Duration // CPU time of the least-served waiting user, as of the most recent slot grant
+	oldest  time.Duration // CPU time of the least-served waiting user when a slot was last granted
 }
 
 // A turnClass holds the slots for either short or long tasks.
@@ -90,7 +90,8 @@ func (p *Pool) NewShare(name string, low bool) *Share {
 	return &Share{pool: p, name: name, user: u, low: low}
 }
 
-// Close ends the share. The user's history is dropped when their last share is closed.
+// Close removes the query from the pool. A user's CPU history is dropped when the user's last share
+// is closed.
 func (s *Share) Close() {
 	if s == nil {
 		return

@@ -91,7 +91,8 @@ func TestSmallTask(t *testing.T) {
 	})
 }
 
-// Short tasks that need slots do not wait for long tasks, and vice versa.
+// Short tasks that need CPU slots do not wait for long tasks, and long tasks do not wait for short
+// ones.
 func TestShortBesideLong(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := NewPool(2)

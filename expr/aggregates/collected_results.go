@@ -69,8 +69,8 @@ func collectText(agg *Call) (resultFunc, error) {
 	}, nil
 }
 
-// collectPick returns the value of the row that the pick function selects from each group. If that
-// function returns -1, the result is NULL.
+// collectPick returns, for each group, the value of the row selected by the pick callback. The
+// result is NULL if the callback returns -1.
 func collectPick(pick func(c *groupedRows, rows []int32) int32) func(*Call) (resultFunc, error) {
 	return func(*Call) (resultFunc, error) {
 		return func(c *groupedRows) (arrow.Array, error) {

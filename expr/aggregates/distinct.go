@@ -21,7 +21,7 @@ type distinctAccumulator struct {
 	chunks [][]arrow.Array // all input columns of the distinct rows
 
 	// indexed reports whether the hash index is up to date. Rows from merged states are already
-	// distinct, so they are not indexed until many new rows need to be compared with them.
+	// distinct, so indexing them is deferred until many new rows must be compared with them.
 	indexed bool
 	groups  uint32 // groups with this index or higher have no rows
 	scans   int    // number of full scans performed instead of index lookups
@@ -118,8 +118,8 @@ func (d *distinctAccumulator) index() {
 	})
 }
 
-// eachChunk calls f with the row hashes of each chunk. The from argument of f is the index in
-// d.rows of the chunk's first row.
+// eachChunk calls f with the row hashes of each chunk. It also passes the index of the chunk's
+// first row in d.rows.
 func (d *distinctAccumulator) eachChunk(f func(from int, hashes []uint64, keys []arrow.Array)) {
 	from := 0
 	for _, chunk := range d.chunks {

@@ -148,7 +148,8 @@ func newCountAccumulator(
 	return f
 }
 
-// oneState returns the state function for an aggregate whose state is its result.
+// oneState returns the function that produces the state of an aggregate whose state is the same as
+// its result.
 func oneState[S any](
 	result func(memory.Allocator, []S) (arrow.Array, error),
 ) func(memory.Allocator, []S) ([]arrow.Array, error) {

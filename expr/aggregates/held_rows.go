@@ -38,8 +38,8 @@ func splitByChunks(groups []uint32, chunks [][]arrow.Array) []Rows {
 
 func (c *collector) heldRows() ([]Rows, bool) { return splitByChunks(c.of.V, c.chunks), true }
 
-// heldRows reports false if any rows were merged from states, because those rows have counts that
-// Update cannot accept.
+// heldRows returns false if any rows were merged from states. Such rows carry occurrence counts,
+// which Update cannot accept.
 func (v *valueCollector) heldRows() ([]Rows, bool) {
 	if len(v.times) > 0 {
 		return nil, false

@@ -29,9 +29,9 @@ type valueCollector struct {
 	times []int64 // count for each row; rows past the end of this slice have count 1
 }
 
-// newValueCollector returns a collector whose result for each group is the value that the pick
-// function selects. That function receives the group's distinct values in ascending order, and is
-// not called for an empty group.
+// newValueCollector returns a collector that uses the pick callback to select the result of each
+// group. The callback receives the group's distinct values in ascending order, and is not called
+// for an empty group.
 func newValueCollector(c *Call, mem memory.Allocator, pick func(values []valueRun) valueRun) *valueCollector {
 	v := &valueCollector{}
 	v.collector = newCollector(c, func(c *groupedRows) (arrow.Array, error) {

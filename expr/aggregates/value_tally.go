@@ -7,16 +7,16 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// valueTally tracks which groups have a value. If its counted field is set, it also tracks how many
-// values each group has. Without counts it needs only one bit per group, which matters because
+// valueTally tracks which groups have a value. If the "counted" field is set, it also tracks how
+// many values each group has. Without counts it needs only one bit per group, which matters because
 // summing many groups is memory-bound.
 type valueTally struct {
 	mem     memory.Allocator
 	counted bool
-	counts  vec.ZeroedSlice[int64]  // used if the counted field is true
-	had     vec.ZeroedSlice[uint64] // one bit per group; used if the counted field is false
+	counts  vec.ZeroedSlice[int64]  // used only if values are counted
+	had     vec.ZeroedSlice[uint64] // one bit per group; used only if values are not counted
 	groups  int
-	empty   int // number of groups without a value; used if the counted field is false
+	empty   int // number of groups without a value; used only if values are not counted
 }
 
 func (t *valueTally) resize(n int) {

@@ -28,9 +28,9 @@ func (c *kernelCall) nullsOf(b *vec.Nulls) {
 	}
 }
 
-// intKernel builds a kernel for an INT operation. The fast function computes all rows, including
+// intKernel builds a kernel for an INT operation. The "fast" callback computes all rows, including
 // NULL ones, and reports whether any may have overflowed. Only in that case are the non-NULL rows
-// recomputed with the exact function.
+// recomputed with the "exact" callback.
 func intKernel(
 	sign string, fast func(z []int64, x, y *column[int64]) bool, exact func(x, y int64) (int64, bool),
 ) kernel {
@@ -80,7 +80,7 @@ func addFast(z []int64, x, y *column[int64]) bool {
 	return over < 0
 }
 
-// andFast never overflows, so its kernel needs no exact function.
+// andFast never overflows, so its kernel needs no exact fallback.
 func andFast(z []int64, x, y *column[int64]) bool {
 	if x.mask == y.mask {
 		xv, yv := x.v[:len(z)], y.v[:len(z)]
@@ -208,7 +208,7 @@ func modKernel(c *kernelCall) (arrow.Array, error) {
 }
 
 // modByConstant sets z[i] to v[i] % k for a positive k. It multiplies by the reciprocal of k, which
-// gives the quotient or one less.
+// yields either the exact quotient or the quotient minus one.
 func modByConstant(z, v []int64, k uint64) {
 	reciprocal := math.MaxUint64 / k
 	z = z[:len(v)]

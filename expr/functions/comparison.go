@@ -107,10 +107,11 @@ func compareInts[T int8 | int16 | int32 | int64](x, y column[T], n int, set uint
 	}
 }
 
-// compareWithConstant compares whole bytes of rows, and returns the number of those rows. The set
-// argument is the result of CompareOp.outcomes.
+// compareWithConstant compares rows in groups of eight, one result byte at a time, and returns the
+// number of rows compared. The "set" argument is the result of CompareOp.outcomes.
 func compareWithConstant[T int8 | int16 | int32 | int64](vals []T, k int64, set uint, bits []byte) int {
-	// Every comparison is a test for a range that includes k, or the negation of such a test.
+	// Every comparison can be expressed as a test for whether the value is inside, or outside, a
+	// range that includes k.
 	var negate byte
 	if set&2 == 0 {
 		set, negate = ^set, 0xff

@@ -73,8 +73,8 @@ func printTimes(c *kernelCall) (arrow.Array, error) {
 	})
 }
 
-// printSeconds formats timestamps with a format that has no fractions of a second. It formats each
-// run of rows in the same second once.
+// printSeconds formats timestamps with a format that has no fractions of a second. Consecutive rows
+// in the same second are formatted only once.
 func printSeconds(c *kernelCall, times []int64, zone *time.Location, f *timeFormat) (arrow.Array, error) {
 	b := vec.NewViewBuilder(c.mem, c.t.Arrow(), c.n)
 	var buf []byte

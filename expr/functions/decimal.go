@@ -75,11 +75,11 @@ func Rescale(x decimal128.Num, from, to, precision int) (decimal128.Num, bool) {
 	return x, ok && x.FitsInPrecision(int32(precision))
 }
 
-// decimalKernel builds a kernel for an exact DECIMAL operation. If the fast function is not nil, it
-// is tried first on the whole batch. If it is nil or fails, f computes each row.
+// decimalKernel builds a kernel for an exact DECIMAL operation. The optional "fast" callback is
+// tried first on the whole batch. If it is nil or fails, f computes each row.
 //
-// If the wide function is not nil, the operands are converted to the result's scale before f is
-// called. When a rescaled operand exceeds 38 digits, the wide function computes the row instead,
+// If the "wide" callback is not nil, the operands are converted to the result's scale before f is
+// called. When a rescaled operand exceeds 38 digits, that callback computes the row instead,
 // because the result may still fit.
 func decimalKernel(
 	sign string, fast fastDecimals, f func(x, y decimal128.Num) (decimal128.Num, error),

@@ -13,7 +13,7 @@ import (
 const ordinaryMicros = 1 << 60
 
 // withFixedBuckets adds a fast path to a time_bucket kernel, for a constant width that does not
-// depend on the calendar. It reuses the previous row's bucket when it can.
+// depend on the calendar. The fast path reuses the previous row's bucket when possible.
 func withFixedBuckets(z *text.Zone, general kernel) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		times := fixed[int64](c.args[1])

@@ -71,7 +71,8 @@ func jsonFunctions() []*Entry {
 		addPathOverloads(newEntry("json_keys", "list of the keys of a JSON object; empty if the value is not an object",
 			`json_keys('{"b": 1, "a": 2}')`, `["b","a"]`), "LIST<STRING>", jsonKeys),
 		newEntry("json_contains", "true if the first JSON value contains the second at any depth; "+
-			"arrays and objects match if they are a subset", `json_contains('{"a": [1, 2]}', '{"a": [2]}')`, "true").
+			"an array or object also matches any subset of itself",
+			`json_contains('{"a": [1, 2]}', '{"a": [2]}')`, "true").
 			addOverload("STRING, STRING -> BOOL", containsJSON),
 		newEntry("to_json", "converts any value to a JSON string", "to_json({a: 1, b: ['x', NULL]})",
 			`{"a":1,"b":["x",null]}`).alias("json_quote", "array_to_json", "row_to_json").

@@ -181,7 +181,7 @@ func countJSONItems(v []byte) (n int) {
 	return n
 }
 
-// covers reports whether every member of the small value has a match in the big value. In an
+// covers reports whether every member of the smaller value has a match in the bigger value. In an
 // object, the match must have the same key. In an array, it can be at any position.
 func (j *jsonSearch) covers(big, small []byte, fits func(big, small []byte) bool) bool {
 	all := true
@@ -204,8 +204,8 @@ func (j *jsonSearch) covers(big, small []byte, fits func(big, small []byte) bool
 	return all
 }
 
-// within reports whether the small value equals the big value or is a subset of its members. It
-// does not search nested values.
+// within reports whether the smaller value equals the bigger value or consists of a subset of its
+// members. It does not search nested values.
 func (j *jsonSearch) within(big, small []byte) bool {
 	if j.equal(big, small) {
 		return true
@@ -213,8 +213,8 @@ func (j *jsonSearch) within(big, small []byte) bool {
 	return big[0] == small[0] && (big[0] == '{' || big[0] == '[') && j.covers(big, small, j.within)
 }
 
-// contains reports whether the small value matches the big value, or any value nested in it, as
-// defined by the within method.
+// contains reports whether the smaller value matches the bigger value or any value nested in it.
+// Matching is defined by within().
 func (j *jsonSearch) contains(big, small []byte) bool {
 	if j.within(big, small) {
 		return true

@@ -36,7 +36,8 @@ func (e *RowError) ErrorKind() errkind.Kind { return cmp.Or(errkind.Of(e.Err), e
 // Unwrap returns the underlying error.
 func (e *RowError) Unwrap() error { return e.Err }
 
-// Vector is an operand: a column with one value for each row, or a constant with one value for all.
+// Vector is an operand: either a column with one value per row, or a constant that applies to all
+// rows.
 type Vector struct {
 	Arr        arrow.Array
 	IsConstant bool
@@ -365,8 +366,8 @@ func tryTernaryKernel[A, B, C, R any](
 	}
 }
 
-// appendText builds a string-to-string kernel that reuses one output buffer. The times argument is
-// the expected ratio of output length to input length.
+// appendText builds a string-to-string kernel that reuses one output buffer. The "times" argument
+// is the expected ratio of output length to input length.
 func appendText(times int, f func(dst, s []byte) []byte) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		x := bytesIn(c.args[0])

@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// A ListAggregateBinder resolves an aggregate call over list elements. The rest slice holds the
+// A ListAggregateBinder resolves an aggregate call over list elements. The "rest" slice holds the
 // remaining arguments, which are all literals. If the name is empty, rest[0] is the aggregate's
 // name. Package expr provides the implementation, because an aggregate's arguments are expressions.
 type ListAggregateBinder func(name string, elem types.Type, rest []Arg) (types.Type, ListAggregate, error)

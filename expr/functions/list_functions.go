@@ -165,8 +165,8 @@ func joinArgs(c *kernelCall, strict bool) (arrow.Array, error) {
 }
 
 // appendElement builds the kernel for list_append or list_prepend. The list and value parameters
-// are the indexes of those arguments in the call. The argument that comes first also comes first in
-// the result. A NULL list is treated as empty.
+// are the indexes of those arguments in the call. The result has the list and the value in the same
+// order as the arguments. A NULL list is treated as empty.
 func appendElement(list, value int) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		l, x := NewListReader(c.args[list]), c.args[value]

@@ -315,7 +315,7 @@ func resizeLists(c *kernelCall) (arrow.Array, error) {
 	})
 }
 
-var errNullElement = errors.New("the second list cannot contain NULL")
+var errNullElement = errors.New("the list in the second argument cannot contain NULL")
 
 func selectElements(c *kernelCall) (arrow.Array, error) {
 	l, at := NewListReader(c.args[0]), NewListReader(c.args[1])

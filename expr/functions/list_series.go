@@ -26,7 +26,8 @@ func seriesFunctions() []*Entry {
 	}
 }
 
-// intSeries builds the integer kernel for range, or for generate_series if the last flag is set.
+// intSeries builds the integer kernel for the SQL function range, or for generate_series if the
+// "last" flag is set.
 func intSeries(last bool) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		from, to, step := func(int) int64 { return 0 }, intIn(c.args[0]), func(int) int64 { return 1 }
@@ -72,9 +73,9 @@ func seriesLength(a, b, by int64, last bool) (int64, error) {
 	return int64(span/step) + 1, nil
 }
 
-// stampSeries builds the timestamp kernel for range or generate_series. As in DuckDB, each value is
-// computed from the previous one, so a monthly series that starts on January 31 stays on the 28th
-// from February onward.
+// stampSeries builds the timestamp kernel for the SQL functions range and generate_series. As in
+// DuckDB, each value is computed from the previous one, so a monthly series that starts on January
+// 31 stays on the 28th from February onward.
 func stampSeries(last bool) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		from, to, step := stampIn(c.args[0]), stampIn(c.args[1]), intervalIn(c.args[2])

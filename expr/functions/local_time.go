@@ -204,8 +204,8 @@ func partsOfUTC(c *kernelCall, z *text.Zone) arrow.Array {
 	return b.Finish()
 }
 
-// bucketIn implements time_bucket in zone z. The start function returns the start of the bucket for
-// a given time. Buckets of whole days or months follow the local calendar.
+// bucketIn implements time_bucket in zone z. The "start" callback returns the start of the bucket
+// for a given time. Buckets of whole days or months follow the local calendar.
 func bucketIn(
 	z *text.Zone, w arrow.MonthDayNanoInterval, t arrow.Timestamp, start func(arrow.Timestamp) (arrow.Timestamp, error),
 ) (arrow.Timestamp, error) {
@@ -219,8 +219,8 @@ func bucketIn(
 	return inRange(z.FirstMoment(s))
 }
 
-// toTimestamps builds a kernel that casts to TIMESTAMP or DATETIME. The function argument named
-// shown converts each value to a local time.
+// toTimestamps builds a kernel that casts to TIMESTAMP or DATETIME. The "shown" callback converts
+// each value to a local time.
 func toTimestamps[T any](read argumentReader[T], shown func(T) arrow.Timestamp) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		x, zone := read(c.args[0]), c.args[0].zone

@@ -24,7 +24,7 @@ type pattern struct {
 	sought []byte         // needle.Text as bytes, used as a prefilter
 	lines  lineMatcher    // fast matcher for strings without newlines
 	groups groupFinder    // fast search for capture groups
-	later  *regexp.Regexp // finds the first match that starts after the first character; compiled lazily
+	later  *regexp.Regexp // finds the first match after the first character; compiled lazily
 }
 
 const (
@@ -127,10 +127,9 @@ func (p *pattern) match(env *Env, s []byte) (bool, error) {
 	return found, r.err()
 }
 
-// earliest returns the offset at which to start searching. The from argument is a lower bound, and
-// the at argument is the first occurrence of the needle. The result is either the lower bound or an
-// offset strictly before any possible match, so the search can safely treat it as the start of the
-// input.
+// earliest returns the offset at which to start searching, given a lower bound (from) and the
+// offset of the needle's first occurrence (at). The result is either the lower bound or an offset
+// strictly before any possible match, so the search can safely treat it as the start of the input.
 func (p *pattern) earliest(from, at int) int {
 	if p.needle.Before < 0 {
 		return from

@@ -195,7 +195,7 @@ func extractAllKernel(c *kernelCall) (arrow.Array, error) {
 func replaceKernel(c *kernelCall) (arrow.Array, error) {
 	s, source, with, options := bytesIn(c.args[0]), textIn(c.args[1]), textIn(c.args[2]), c.optionalText(3)
 	var buf []byte
-	var checked *pattern // the last pattern that the replacement was checked against
+	var checked *pattern // the most recent pattern for which the replacement was validated
 	return mapRows(c, bytesOut(c), func(i int) ([]byte, error) {
 		o := options(i)
 		re, err := c.regexp(source(i), o, false)

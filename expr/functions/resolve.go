@@ -30,8 +30,8 @@ func (e *Entry) Resolve(args []Arg) (best *Overload, argTypes []types.Type) {
 	return best, argTypes
 }
 
-// Check validates constant arguments before the query runs. The at result is the index of the
-// invalid argument.
+// Check validates constant arguments before the query runs. If one is invalid, it returns that
+// argument's index and an error.
 func (o *Overload) Check(args []Arg) (at int, err error) {
 	if o.check == nil {
 		return 0, nil
@@ -194,7 +194,7 @@ func implicitCost(from, to types.Type) (int, bool) {
 		return 2, true
 	case from.Kind == types.Date && to.Kind == types.Datetime:
 		return 3, true
-	case from.Kind == types.Datetime && to.Kind == types.Timestamp: // this cast costs more than DATE to DATETIME
+	case from.Kind == types.Datetime && to.Kind == types.Timestamp: // costs more than the cast from DATE to DATETIME
 		return 4, true
 	case from.Kind == types.Json:
 		cost, ok := fromJSON[to.Kind]

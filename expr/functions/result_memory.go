@@ -49,8 +49,8 @@ func appendWithMemory[S string | []byte](c *kernelCall, dst []byte, s S) ([]byte
 	return append(dst, s...), nil
 }
 
-// buildTexts builds a string column in place. The size function returns the length of a row's
-// string, and the write function, which is called next for the same row, writes the string to dst.
+// buildTexts builds a string column in place. For each row, it calls the size callback to get the
+// length of the string, and then the write callback to write the string to dst.
 func buildTexts(c *kernelCall, size func(i int) (int, error), write func(dst []byte, i int)) (arrow.Array, error) {
 	b := vec.NewViewBuilder(c.mem, c.t.Arrow(), c.n)
 	out := rowSink[int]{

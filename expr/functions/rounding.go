@@ -14,7 +14,7 @@ import (
 // A roundingMode specifies the direction of rounding.
 type roundingMode struct {
 	whole func(float64) float64
-	// away reports whether an inexact number rounds away from zero. The half flag is set if the
+	// away reports whether an inexact number rounds away from zero. The "half" flag is set if the
 	// dropped digits amount to at least half a unit.
 	away func(negative, half bool) bool
 }
@@ -39,7 +39,7 @@ func roundingEntry(name, description, example, result string, r roundingMode) *E
 }
 
 // scaled returns y = x * 10^digits. The ok result reports whether the floating-point error in y is
-// too small to affect rounding to the nearest integer. The result named inner reports the same for
+// too small to affect rounding to the nearest integer. The "inner" result reports the same for
 // truncation.
 func scaled(x float64, digits int) (y float64, inner, ok bool) {
 	if digits < 0 || digits >= len(exactPowers) {

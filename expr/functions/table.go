@@ -63,7 +63,8 @@ type Overload struct {
 	// SharesList is set if the kernel reads its first argument, a LIST, through Vector.position. A
 	// lambda's body then need not copy the list for each element.
 	SharesList bool
-	// NoLonger is set if the result is a string not much longer than the first argument.
+	// NoLonger is set if the result is a string that is at most slightly longer than the first
+	// argument.
 	NoLonger bool
 }
 
@@ -139,7 +140,7 @@ func (e *Entry) setArgumentCheck(f func(args []Arg) (at int, err error)) *Entry 
 	return e
 }
 
-// setNoLonger sets Overload.NoLonger for all overloads so far.
+// setNoLonger sets Overload.NoLonger for all overloads added so far.
 func (e *Entry) setNoLonger() *Entry {
 	for i := range e.Overloads {
 		e.Overloads[i].NoLonger = true

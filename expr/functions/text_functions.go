@@ -251,7 +251,7 @@ func right(s string, n int64) string {
 func padKernel(front bool) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		text, size, filling := textIn(c.args[0]), intIn(c.args[1]), textIn(c.args[2])
-		var s, with string // per-row state; the padding is whole copies of the fill string plus a remainder
+		var s, with string // per-row state; padding is whole copies of the fill string plus a partial one
 		var times int
 		var rest string
 		return buildTexts(c, func(i int) (int, error) {
@@ -354,7 +354,7 @@ func translate(c *kernelCall) (arrow.Array, error) {
 type runeTable struct {
 	from, to string
 	ascii    [utf8.RuneSelf]rune
-	others   map[rune]rune // nil until the read method is called
+	others   map[rune]rune // nil until read() is called
 }
 
 func (t *runeTable) read(c *kernelCall, from, to string) error {
@@ -407,7 +407,7 @@ func splitPart(s, sep string, n int64) string {
 	if n < 1 {
 		return found
 	}
-	if len(sep) == 1 { // parts are short, so a plain loop beats a search for each of them
+	if len(sep) == 1 { // parts are short, so a plain loop is faster than repeated searches
 		start := 0
 		for i := range len(s) {
 			if s[i] != sep[0] {
@@ -518,7 +518,7 @@ func joinWith(c *kernelCall, sep *Vector, args []Vector) (arrow.Array, error) {
 	})
 }
 
-// byteLengths is the kernel of strlen. It reads only the headers of views.
+// byteLengths is the kernel of strlen. It reads only the string view headers, not the string data.
 func byteLengths(c *kernelCall) (arrow.Array, error) {
 	r, mask := vec.Strings(c.args[0].Arr), c.args[0].Mask()
 	b := vec.NewUnclearedBuilder[int64](c.mem, c.t.Arrow(), c.n)

@@ -21,7 +21,7 @@ type Automaton struct {
 	made  int      // number of times the state cache has been initialized
 	seen  []uint32 // for each node, the last round in which it was added to a set
 	round uint32
-	most  int // number of states (1 KB each) at which the cache is cleared
+	most  int // the cache is cleared at this many states (1 KB each)
 }
 
 // These states are reserved. matchedState means that the current line has matched. A newline then
@@ -160,8 +160,8 @@ func (a *Automaton) Rebuilds() int { return a.made - 1 }
 // Start returns the state for the start of a line.
 func (a *Automaton) Start() uint32 { return a.start }
 
-// Run scans text starting in state s. It stops at the first byte that completes a match, and
-// returns that byte's index as n. The byte may be a newline. If no line matches, n is -1.
+// Run scans text starting in state s. It stops at the first byte that completes a match, which may
+// be a newline, and returns that byte's index as n. If no line matches, n is -1.
 func (a *Automaton) Run(s uint32, text []byte) (state uint32, n int) {
 	next := a.next
 	for i, b := range text {

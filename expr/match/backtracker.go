@@ -9,8 +9,9 @@ import (
 
 // A Backtracker finds the leftmost match of a pattern with its capture groups, as package regexp
 // does. It is several times faster, because it consumes literals and runs of a character class in
-// one step, and does not record the states that it has visited. That can take exponential time, so
-// it gives up after a number of steps proportional to the input. It is not safe for concurrent use.
+// one step, and does not record the states that it has visited. Without that record a search can
+// take exponential time, so it gives up after a number of steps proportional to the input. It is
+// not safe for concurrent use.
 type Backtracker struct {
 	steps    []step
 	start    uint32
@@ -23,7 +24,7 @@ type Backtracker struct {
 	budget int
 }
 
-// A step is an instruction, together with any that it absorbs.
+// A step is one instruction, possibly fused with other instructions.
 type step struct {
 	*syntax.Inst
 	kind    stepKind
@@ -35,25 +36,26 @@ type step struct {
 type stepKind uint8
 
 const (
-	stepOther   stepKind = iota // the instruction is interpreted as it is
+	stepOther   stepKind = iota // an instruction without a fast path
 	stepLiteral                 // a sequence of characters
 	stepClass                   // one character of a class
 	stepRun                     // as many characters of a class as possible
 )
 
-// A byteClass is a character class that is tested by the first byte where possible.
+// A byteClass is a character class that, where possible, is tested using only a character's first
+// byte.
 type byteClass struct {
 	inst   *syntax.Inst
-	has    [256]bool // true for bytes above 0x7f only if the class has every non-ASCII character
+	has    [256]bool // bytes above 0x7f are true only if the class has all non-ASCII characters
 	except int       // the only byte that is not in the class, or -1
 }
 
 // An alternative is a point to resume from after a failure.
 type alternative struct {
 	step     uint32
-	restores bool // the step field is an index into groups, and at is its previous value
+	restores bool // an undo record: restore groups[step] to the value in the "at" field
 	at       int
-	least    int // a run can be shortened to any position from this one up to at
+	least    int // the earliest position to which a run can backtrack from "at"
 }
 
 const (
@@ -80,8 +82,8 @@ func consumesCharacter(in *syntax.Inst) bool {
 		in.Op == syntax.InstRuneAnyNotNL
 }
 
-// isLiteral reports whether an instruction matches one sequence of bytes. RuneError does not,
-// because it also matches invalid UTF-8.
+// isLiteral reports whether an instruction matches exactly one byte sequence. An instruction for
+// RuneError does not qualify, because it also matches invalid UTF-8.
 func isLiteral(in *syntax.Inst) bool {
 	return in.Op == syntax.InstRune1 && in.Rune[0] != utf8.RuneError && utf8.ValidRune(in.Rune[0])
 }
@@ -172,8 +174,8 @@ func (b *Backtracker) addFirstBytes(prog *syntax.Prog, pc uint32, seen []bool) {
 	}
 }
 
-// Find returns the same result as FindSubmatchIndex in package regexp, which is valid until the
-// next call. The ok result is false if the search was abandoned.
+// Find returns the same result as FindSubmatchIndex in package regexp. The result is valid until
+// the next call. ok is false if the search was abandoned.
 func (b *Backtracker) Find(s []byte) (groups []int, ok bool) {
 	b.budget = stepsPerByte*len(s) + 4*len(b.steps)
 	for i := range b.groups {
@@ -239,8 +241,8 @@ func (b *Backtracker) matchAt(s []byte, at int) (end int) {
 	}
 }
 
-// holdsAt evaluates an assertion such as ^ or \b. These only distinguish ASCII characters, so a
-// byte can stand for the character that it is part of.
+// holdsAt evaluates an assertion such as ^ or \b. Assertions distinguish only ASCII characters, so
+// it is enough to examine single bytes.
 func holdsAt(in *syntax.Inst, s []byte, at int) bool {
 	before, after := rune(-1), rune(-1)
 	if at > 0 {

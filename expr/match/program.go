@@ -13,7 +13,7 @@ type program struct {
 	start int32
 }
 
-// A node is an NFA state. Its free field holds the epsilon transitions, and its edges field holds
+// A node is an NFA state. Its "free" field holds the epsilon transitions, and its edges field holds
 // the byte transitions.
 type node struct {
 	edges   []edge
@@ -79,7 +79,8 @@ func ranges(inst *syntax.Inst) [][2]rune {
 	return out
 }
 
-// encodings appends to paths the UTF-8 byte ranges that encode the characters in [low, high].
+// encodings computes the UTF-8 byte ranges that encode the characters in [low, high], and appends
+// them to paths.
 func encodings(paths [][]edge, low, high rune) [][]edge {
 	if low > high {
 		return paths

@@ -31,12 +31,12 @@ func ParseArray(s string) (list []*string, ok bool) {
 	}
 }
 
-// cutElement parses the first element of s. The quoted result reports whether the element contains
-// quotes or escapes. The rest of the input starts with the comma after the element.
+// cutElement parses the first element of s. It also reports whether the element contains quotes or
+// escapes. The remaining input that it returns starts with the comma after the element.
 func cutElement(s string) (item string, quoted bool, rest string, ok bool) {
 	s = strings.TrimLeft(s, " \t\r\n")
 	var b strings.Builder
-	inQuotes, literal := false, 0 // literal is the length of b up to its last quoted or escaped byte
+	inQuotes, literal := false, 0 // "literal" is the length of b through its last quoted or escaped byte
 	for i := 0; i < len(s); i++ {
 		switch c := s[i]; {
 		case c == '\\':

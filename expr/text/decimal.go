@@ -50,7 +50,7 @@ func ParseDecimal(b []byte, precision, scale int) (decimal128.Num, bool) {
 	if !ok {
 		return decimal128.Num{}, false
 	}
-	// The place variable is the power of ten of the next digit, after shifting by the scale.
+	// The "place" variable is the power of ten of the next digit, after shifting by the scale.
 	whole := len(mantissa)
 	for i, c := range mantissa {
 		if c == '.' {

@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestPrintedLayouts formats a value of each Arrow layout as text and as JSON. An empty json field
-// means that the two are the same.
+// TestPrintedLayouts formats a value of each Arrow layout as text and as JSON. If a case has an
+// empty json field, its JSON form equals its text form.
 func TestPrintedLayouts(t *testing.T) {
 	p, f, b := arrow.PrimitiveTypes, arrow.FixedWidthTypes, arrow.BinaryTypes
 	field := func(name string, dt arrow.DataType) arrow.Field {

@@ -161,7 +161,7 @@ func TestIntervalUnits(t *testing.T) {
 	held := 0
 	for range 20_000 {
 		var sum [3]big.Int
-		// The variable named between records an intermediate overflow, which is also rejected.
+		// The "between" flag records an intermediate overflow, which the parser must also reject.
 		text, between := "", false
 		for range 1 + r.IntN(3) {
 			u := units[r.IntN(len(units))]

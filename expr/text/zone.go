@@ -96,7 +96,7 @@ func (z *Zone) FirstMoment(wall arrow.Timestamp) (arrow.Timestamp, bool) {
 	case earlyFits:
 		return early, ok
 	}
-	z.Offset(late) // late precedes the transition, so this call sets z.to to the transition time
+	z.Offset(late) // "late" precedes the transition, so this call sets z.to to the transition time
 	return arrow.Timestamp(z.to), ok
 }
 

@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestFromArrow checks the logical type of each Arrow layout. An empty want field means that the
+// TestFromArrow checks the logical type of each Arrow layout. An empty expected type means that the
 // layout is not supported.
 func TestFromArrow(t *testing.T) {
 	p := arrow.PrimitiveTypes

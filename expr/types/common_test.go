@@ -2,8 +2,9 @@ package types
 
 import "testing"
 
-// TestCommonType checks CommonType and ComparisonType. An empty common field means that there is no
-// common type, and an empty compared field means that the comparison type equals the common type.
+// TestCommonType checks CommonType and ComparisonType. In the test cases, an empty "common" field
+// means that there is no common type, and an empty "compared" field means that the comparison type
+// equals the common type.
 func TestCommonType(t *testing.T) {
 	for _, c := range []struct{ a, b, common, compared string }{
 		{"INT8", "INT16", "INT16", ""}, {"INT32", "INT", "INT", ""}, {"INT8", "INT8", "INT8", ""},

@@ -54,7 +54,7 @@ func TestIndex(t *testing.T) {
 }
 
 // TestOlderTypes checks that DATETIME and JSON, at any nesting depth, are replaced with the types
-// that older versions use. Other types must be unchanged.
+// used by older rainsql versions. Other types must be unchanged.
 func TestOlderTypes(t *testing.T) {
 	s := schemaOf(t, "a DATETIME, b JSON, c LIST<STRUCT<d DATETIME, e JSON, f DATE>>, g TIMESTAMP, h DECIMAL(5,2)")
 	for got, want := range map[string]string{

@@ -47,7 +47,7 @@ type MeteredAllocator struct {
 }
 
 // UnmeteredBytes is the number of bytes that a MeteredAllocator grants without consulting its
-// budget, which is enough for most batches. Tests set it to -1 so that a budget can reject any
+// budget, an amount that covers most batches. Tests set it to -1 so that a budget can reject any
 // request.
 var UnmeteredBytes int64 = 1 << 20
 
@@ -58,7 +58,7 @@ const minRequest = 256 << 10
 func NewMeteredAllocator(mem memory.Allocator, function string) *MeteredAllocator {
 	switch m := mem.(type) {
 	case *MeteredAllocator:
-		// Keep the outer function's name.
+		// Keep the name of the enclosing function for error messages.
 		return &MeteredAllocator{Allocator: m.Allocator, Function: m.Function, budget: m.budget}
 	case *Limited:
 		return &MeteredAllocator{Allocator: m.Allocator, Function: function, budget: m.Budget}
@@ -106,9 +106,9 @@ func (p *MeteredAllocator) ReturnAll() {
 
 // ReserveMemory reserves part of mem's budget while a large result is built. The reservation is
 // visible to other tasks, which prevents several tasks from passing the same budget check and then
-// all allocating at once. The caller must call the returned release function, which is a no-op
-// after an error. The operator that keeps the result then charges it to its own account. If mem has
-// no budget, ReserveMemory always succeeds.
+// all allocating at once. The caller must call the returned release function, which is a no-op if
+// the reservation failed. The operator that keeps the result then charges it to its own account. If
+// mem has no budget, ReserveMemory always succeeds.
 func ReserveMemory(mem memory.Allocator, bytes int64) (release func(), err error) {
 	switch m := mem.(type) {
 	case *MeteredAllocator:
@@ -146,8 +146,9 @@ func RequestMemory(mem memory.Allocator, bytes int64) error {
 	return err
 }
 
-// RequestText returns nil if a string of the given length fits in a column. Otherwise it returns
-// the budget's error if the memory is not available, or an error about the length.
+// RequestText checks whether a string of the given length fits in a column, and returns nil if it
+// does. Otherwise it returns an out-of-memory error if the budget cannot cover the string, or else
+// an error about its length.
 func RequestText(mem memory.Allocator, length int) error {
 	if length <= math.MaxInt32 {
 		return nil

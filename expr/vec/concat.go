@@ -221,7 +221,7 @@ func concatList(mem memory.Allocator, arrays []arrow.Array, n int) (arrow.Array,
 		}
 		parts = append(parts, array.NewSlice(l.ListValues(), first, last))
 	}
-	if len(parts) == 0 { // all lists are empty or NULL; take the element type from any of them
+	if len(parts) == 0 { // all lists are empty or NULL, so any of them supplies the element type
 		for _, a := range arrays {
 			if l, ok := a.(*array.List); ok {
 				parts = append(parts, array.NewSlice(l.ListValues(), 0, 0))

@@ -175,7 +175,8 @@ func FloatBits(x float64) uint64 {
 }
 
 func hashDecimal(x decimal128.Num, scale int32) uint64 {
-	if v := int64(x.LowBits()); x.HighBits() == v>>63 { // 64-bit division by a constant is a multiplication
+	// the compiler turns 64-bit division by a constant into a multiplication
+	if v := int64(x.LowBits()); x.HighBits() == v>>63 {
 		for ; scale > 0 && v%10 == 0; scale-- {
 			v /= 10
 		}
@@ -248,7 +249,7 @@ func hashText(a arrow.Array, out []uint64) {
 	}
 }
 
-// hashViews hashes views, or codes of views, that have no NULLs.
+// hashViews hashes a column of string views, or a dictionary of them, that has no NULLs.
 func hashViews(r *StringReader, out []uint64) {
 	if r.codes != nil {
 		for i, code := range r.codes[:len(out)] {

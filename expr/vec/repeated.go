@@ -19,7 +19,7 @@ func Fill[T any](dst []T, v T) {
 	}
 }
 
-// AllSame reports whether all elements have the same bits.
+// AllSame reports whether all elements are bitwise identical.
 func AllSame[T FixedWidth](values []T) bool {
 	if len(values) < 2 {
 		return true

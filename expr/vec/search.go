@@ -5,13 +5,14 @@ import (
 	"iter"
 )
 
-// maxSearchedGap is the number of bytes between two strings that a search reads through, because
-// doing so is faster than starting another search.
+// maxSearchedGap is the largest gap, in bytes, between two strings that a single search scans
+// across. Scanning a small gap is faster than starting a new search.
 const maxSearchedGap = 256
 
-// RowsContaining yields, in ascending order, those of the first n rows that are not NULL and
-// contain sought. Strings that are stored close together and in row order, as those of a file's
-// page are, are searched in a single pass by index, which must behave like bytes.Index.
+// RowsContaining yields, in ascending order, the non-NULL rows among the first n that contain the
+// sought bytes. Strings that are stored close together and in row order, as in a file's page, are
+// searched in a single pass. The index argument is the search function and must behave like
+// bytes.Index.
 func (r *StringReader) RowsContaining(sought []byte, n int, index func(s, sep []byte) int) iter.Seq[int] {
 	return func(yield func(int) bool) {
 		hasRuns := r.views != nil && r.codes == nil && len(sought) > 0
@@ -32,8 +33,9 @@ func (r *StringReader) RowsContaining(sought []byte, n int, index func(s, sep []
 	}
 }
 
-// runOfViews returns the end of the rows whose long strings closely follow the given row's string
-// in its buffer, and the offset at which the last of those strings ends.
+// runOfViews finds the run of rows, starting at the given one, whose long strings are stored close
+// together in one buffer. It returns the row at which the run ends and the end offset of the run's
+// last string.
 func (r *StringReader) runOfViews(from, n int) (to int, end int32) {
 	views, none := r.views[:n], r.None()
 	buf := views[from].buf
@@ -49,12 +51,13 @@ func (r *StringReader) runOfViews(from, n int) (to int, end int32) {
 	return to, end
 }
 
-// searchRun yields the matching rows of a run. It returns false if yield does.
+// searchRun yields the matching rows of a run. It returns false if the yield function returns
+// false.
 func (r *StringReader) searchRun(
 	sought []byte, from, to int, end int32, index func(s, sep []byte) int, yield func(int) bool,
 ) bool {
 	data, none := r.bufs[r.views[from].buf][:end], r.None()
-	next := -1 // offset of the first occurrence at or after the start of the last long string
+	next := -1 // offset of the first match at or after the start of the latest long string
 	for i := from; i < to; i++ {
 		v := &r.views[i]
 		if int(v.size) < len(sought) || !none && r.Null(i) {

@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestRowsContaining uses few letters, so that many occurrences span adjacent strings.
+// TestRowsContaining uses a small alphabet, so that many false matches span two adjacent strings.
 func TestRowsContaining(t *testing.T) {
 	mem, rng := checked(t), rand.New(rand.NewPCG(1, 2))
 	text := func(n int) string {

@@ -189,9 +189,10 @@ func (e *EqualTo) At(i int) bool {
 	return string(r.bufs[v.buf][v.off:v.off+v.size]) == string(e.want)
 }
 
-// PickShort writes to out the positions whose comparison with the constant has the wanted result,
-// and returns their number. Position i stands for row sel[i], or for row i if sel is nil. NULL rows
-// may be included. The ok result is false unless the column has views and the constant is short.
+// PickShort compares rows with the constant and selects those for which the comparison has the
+// wanted result. It writes their positions to the out slice and returns how many it wrote. Position
+// i stands for row sel[i], or for row i if sel is nil. NULL rows may be included. ok is false
+// unless the column consists of views and the constant is short.
 func (e *EqualTo) PickShort(sel []int32, want bool, out []int32) (found int, ok bool) {
 	if e.r.views == nil || e.r.codes != nil || len(e.want) > inlineMax {
 		return 0, false

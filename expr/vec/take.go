@@ -43,7 +43,8 @@ func Take(mem memory.Allocator, a arrow.Array, idx []int32) (arrow.Array, error)
 	case arrow.STRING_VIEW, arrow.BINARY_VIEW:
 		// The data buffers are shared, so each needs another reference.
 		views := takeWidth[[16]byte](mem, a, idx)
-		bufs := appendUsedBuffers([]*memory.Buffer{valid, views}, cast[view](views.Bytes())[:len(idx)], a.Data().Buffers()[2:])
+		taken := cast[view](views.Bytes())[:len(idx)]
+		bufs := appendUsedBuffers([]*memory.Buffer{valid, views}, taken, a.Data().Buffers()[2:])
 		for _, b := range bufs[2:] {
 			if b != nil {
 				b.Retain()

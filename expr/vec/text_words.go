@@ -33,8 +33,8 @@ func TextWords(text []byte) (head, tail uint64) {
 }
 
 // Words writes the two words of each row in [from, to) to dst, advancing by stride words per row.
-// For a long string, the second word is the row index. The long result reports whether any string
-// was long. The words of a NULL row are undefined.
+// For a long string, the second word is the row index. The boolean result reports whether any
+// string was long. The words of a NULL row are undefined.
 func (r *StringReader) Words(dst []uint64, stride, from, to int) (long bool) {
 	if r.views != nil && r.codes != nil {
 		for i, code := range r.codes[from:to] {
@@ -109,7 +109,7 @@ func (h *TextHeap) At(head, tail uint64) []byte {
 	return h.blocks[buf].Bytes()[off : off+int(uint32(head))]
 }
 
-// Column builds a column of n strings from the words returned by the row function. The words must
+// Column builds a column of n strings from the words returned by the row callback. The words must
 // be 0 for NULL. Long strings share memory with the heap and must have been added in row order.
 func (h *TextHeap) Column(dt arrow.DataType, n int, row func(i int) (head, tail uint64), nulls *Nulls) arrow.Array {
 	heads := memory.NewResizableBuffer(h.Mem)

@@ -66,8 +66,8 @@ func Codes(d *array.Dictionary) []int32 {
 // Validity indicates which rows of an array are NULL. The zero value has no NULLs.
 type Validity struct {
 	bits []byte
-	// off is the position of the first row in bits, or allNull. The struct has no further field,
-	// because the compiler would then copy it through memory for each call of Null.
+	// off is the bit position of the first row, or allNull. The struct must not gain another field,
+	// or the compiler would copy it through memory on each call to Null.
 	off int
 }
 
@@ -152,7 +152,8 @@ func (v Validity) ClearNulls(keep []bool) {
 		const lowBits = 0x0101010101010101
 		mask := unsafe.Slice((*uint8)(unsafe.Pointer(unsafe.SliceData(keep))), len(keep))
 		for i, b := range v.bits[v.off>>3:][:len(keep)/8] {
-			// Byte j keeps bit j of b, and the addition carries that bit to the top of the byte.
+			// The mask isolates bit j of b in byte j, and the addition carries that bit to the top
+			// of the byte.
 			valid := (uint64(b)*lowBits&0x8040201008040201 + 0x7f*lowBits) >> 7 & lowBits
 			binary.LittleEndian.PutUint64(mask[8*i:], binary.LittleEndian.Uint64(mask[8*i:])&valid)
 		}

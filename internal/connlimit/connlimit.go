@@ -118,8 +118,7 @@ func (l *listener) Close() error {
 	return l.Listener.Close()
 }
 
-// conn is an accepted connection. The fields declared after the accepted field are guarded by the
-// listener's mutex.
+// conn is an accepted connection. The fields after "accepted" are guarded by the listener's mutex.
 type conn struct {
 	net.Conn
 	listener *listener

@@ -101,7 +101,7 @@ func (m *Matcher) matches(line []byte) bool {
 	return ok
 }
 
-// Spans calls the found callback with the range of each nonempty match in line.
+// Spans calls a callback with the range of each nonempty match in line.
 func (m *Matcher) Spans(line []byte, found func(from, to int)) {
 	for at := 0; at <= len(line); {
 		from, to, ok := m.spans.find(line, at)

@@ -17,8 +17,8 @@ type Options struct {
 	Before, After int   // number of context lines before and after a selected line
 	Max           int64 // maximum number of selected lines; 0 means no limit
 	// Within reports whether a line should be searched. Other lines are ignored, except that they
-	// still count toward line numbers. If it returns false for its second result (known), the line
-	// is treated like the previous line. A nil Within searches all lines.
+	// still count toward line numbers. If the "known" result is false, the line gets the same
+	// answer as the previous line. A nil Within searches all lines.
 	Within func(line []byte) (in, known bool)
 }
 

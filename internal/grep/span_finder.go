@@ -36,9 +36,9 @@ func isWord(r rune) bool {
 	return r == '_' || r >= '0' && r <= '9' || unicode.IsLetter(r) || r > 0x7F && unicode.IsDigit(r)
 }
 
-// wordBefore reports whether the character before the given offset is a word character. The broken
-// argument specifies whether an invalid UTF-8 byte counts as a word character. GNU grep counts it
-// as one for word assertions in the pattern, but not for -w.
+// wordBefore reports whether the character before the given offset is a word character. The
+// "broken" argument specifies whether an invalid UTF-8 byte counts as a word character. GNU grep
+// counts it as one for word assertions in the pattern, but not for -w.
 func wordBefore(line []byte, at int, broken bool) bool {
 	r, size := utf8.DecodeLastRune(line[:at])
 	return isWord(r) || broken && r == utf8.RuneError && size == 1

@@ -77,9 +77,9 @@ func Compile(p Pattern) (*Regexp, error) {
 	return r, nil
 }
 
-// Package regexp/syntax has no assertions for the start and end of a word. Because the input is
-// always a single line, the start-of-line and end-of-line assertions are free to represent them
-// instead.
+// Package regexp/syntax has no assertions for the start and end of a word. The input is always a
+// single line, so the start-of-line and end-of-line assertions are otherwise unused and are
+// repurposed as word assertions.
 const (
 	wordStart = syntax.EmptyBeginLine
 	wordEnd   = syntax.EmptyEndLine

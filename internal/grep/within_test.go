@@ -12,7 +12,7 @@ import (
 
 // TestWithin checks that searching with Options.Within is equivalent to searching a file that
 // contains only the included lines, apart from line numbers. Lines that start with + are included,
-// lines that start with - are excluded, and other lines follow the previous line.
+// lines that start with - are excluded, and other lines are treated like the previous line.
 func TestWithin(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 2))
 	words := []string{"error", "all is well", "", "error again", strings.Repeat("long ", 100)}

@@ -41,8 +41,7 @@ func Columns(mem memory.Allocator, schema types.Schema, cells [][]*string, chose
 		for _, r := range cells {
 			switch {
 			case r[c] != nil && isText:
-				// This fast path bypasses the add function, because a recursive query can have a
-				// million rows.
+				// This fast path bypasses add(), because a recursive query can have a million rows.
 				texts.AppendString(*r[c])
 			case r[c] == nil || !add(b, *r[c]):
 				b.AppendNull()

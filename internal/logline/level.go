@@ -139,7 +139,7 @@ func findLevel(line []byte, at timestamp) levelWord {
 // isLevel reports whether the level name at line[from:to] is in a position where levels usually
 // appear.
 func isLevel(line []byte, from, to int, at timestamp, usual, capitals bool) bool {
-	// The level may have a digit suffix, as in DEBUG1 or trace8.
+	// The level name may be followed by a digit, as in "DEBUG1" or "trace8".
 	if to < len(line) && isDigit(line[to]) && (to+1 == len(line) || !isDigit(line[to+1])) {
 		to++
 	}

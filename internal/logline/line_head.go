@@ -246,7 +246,7 @@ const maxHeaderParts = 12
 func textStart(line []byte, from int, level levelWord) int {
 	if level.level != "" && level.from >= from && isHeader(line[from:level.from]) {
 		from = level.to
-		if from < len(line) && isDigit(line[from]) { // Skip a digit suffix on the level, as in DEBUG1.
+		if from < len(line) && isDigit(line[from]) { // Skip a digit after the level name, as in DEBUG1.
 			from++
 		}
 		// Python's logging format is WARNING:root:message.

@@ -394,7 +394,7 @@ type clock struct {
 }
 
 // parseClock parses a time such as 10:00:00, 10:00:00.123, 1:02:03 PM or 10:00 at the start of
-// text. If the short flag is set, it also accepts the compact form 100000.
+// text. If the "short" flag is set, it also accepts the compact form 100000.
 func parseClock(text []byte, short bool) (c clock, ok bool) {
 	digits := 0
 	for digits < len(text) && digits < 7 && isDigit(text[digits]) {

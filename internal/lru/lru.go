@@ -27,7 +27,7 @@ type entry[V any] struct {
 // New returns an empty cache whose entries may cost up to capacity in total.
 func New[K comparable, V any](capacity int64) *Cache[K, V] {
 	c := &Cache[K, V]{capacity: capacity}
-	// NewLRU fails only for sizes below 1.
+	// The error can be ignored, because NewLRU fails only for sizes below 1.
 	c.entries, _ = simplelru.NewLRU(math.MaxInt, func(_ K, e entry[V]) { c.cost -= e.cost })
 	return c
 }

@@ -46,7 +46,8 @@ func Compare(t *testing.T, rewrite bool, meaning func(t *testing.T, setting, scr
 	}
 }
 
-// paragraph returns text with its expected output replaced by the script's current output.
+// paragraph returns the given text with its expected output replaced by the script's current
+// output.
 func paragraph(t *testing.T, text string, meaning func(t *testing.T, setting, script string) string) string {
 	t.Helper()
 	var setting string

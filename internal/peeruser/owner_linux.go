@@ -21,7 +21,7 @@ var errNotFound = errors.New("no process has the socket open")
 // attributed to root, or anyone could impersonate root by sending a request and closing the socket.
 func socketOwner(local, remote netip.AddrPort) (uint32, error) {
 	uid, err := ownerByNetlink(local, remote)
-	if err != nil { // sandboxes may forbid netlink, and ENOENT can also mean that the kernel lacks tcp_diag
+	if err != nil { // a sandbox may forbid netlink, or the kernel may lack tcp_diag (ENOENT)
 		return ownerByProc(local, remote)
 	}
 	return uid, nil

@@ -20,7 +20,8 @@ var (
 	passwordOption  = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?i)(?:[?&]|\\u0026)[^=&]*(?:password|jaas)[^=&]*=[^&\\]*`)
 	})
-	// These patterns find passwords in URLs with quotes or spaces, at which addressPattern stops.
+	// These patterns find passwords in URLs that contain quotes or spaces. addressPattern misses
+	// such passwords because it stops at those characters.
 	quotedPasswordPatterns = sync.OnceValue(func() []*regexp.Regexp {
 		const user, database = `://[^\s:/?#'"\[]*:`, `(?i)(?:kafka|postgres|postgresql)`
 		return []*regexp.Regexp{
@@ -74,7 +75,7 @@ func maskAddress(address string) string {
 	return scheme + "://" + host + tail
 }
 
-// maskLogin masks the URL of a broker or database, without its scheme. The only secret in such a
+// maskLogin masks a broker or database URL whose scheme has been removed. The only secret in such a
 // URL is a password, which users often paste without percent-encoding it.
 func maskLogin(rest string) string {
 	if m := passwordPattern().FindStringSubmatchIndex(rest); m != nil && !hostAndPort().MatchString(rest) {

@@ -64,8 +64,8 @@ type text struct{ *strings.Reader }
 func (text) Close() error { return nil }
 func (text) Forget(int64) {}
 
-// TestRowsAreRead checks that, whatever a log contains, a shipped row never prevents the other rows
-// from being read.
+// TestRowsAreRead checks that no log content can produce a shipped row that makes other rows
+// unreadable.
 func TestRowsAreRead(t *testing.T) {
 	lines := []string{
 		"plain", "", "\x00\x7f\t\\ \" \u2028", "\xff",

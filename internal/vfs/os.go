@@ -11,7 +11,7 @@ import (
 	"syscall"
 )
 
-// OS returns an FS for the local directory root, which need not exist yet. See FS.Mkdir.
+// OS returns an FS rooted at the given local directory, which need not exist yet. See FS.Mkdir.
 func OS(root string) FS { return osFS{root: root} }
 
 type osFS struct{ root string }
@@ -75,7 +75,8 @@ func (d osFS) makeRoot() error {
 		return err
 	}
 	for dir := filepath.Dir(root); ; dir = filepath.Dir(dir) {
-		// A directory that this user cannot open must have existed already.
+		// Ignore permission errors, because a directory that this user cannot open must already
+		// have existed.
 		if err := SyncFolder(dir); err != nil && !errors.Is(err, fs.ErrPermission) {
 			return err
 		}
@@ -164,7 +165,7 @@ func (d osFS) Lock(name, holder string) (io.Closer, error) {
 			_, err = f.WriteAt([]byte(holder+"\n"), 0)
 		}
 		if IsNoSpace(err) {
-			err = nil // the lock works without this text, and a full disk must not prevent opening a store
+			err = nil // ignore the error: the text is optional, and a full disk must not block opening a store
 		}
 	}
 	if err != nil {

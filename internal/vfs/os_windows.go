@@ -97,7 +97,7 @@ func Rename(dir, from, to string) error {
 func IsNoSpace(err error) bool {
 	return errors.Is(err, windows.ERROR_DISK_FULL) || errors.Is(err, windows.ERROR_HANDLE_DISK_FULL) ||
 		errors.Is(err, windows.ERROR_DISK_QUOTA_EXCEEDED) ||
-		errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) // added by markDiskFull
+		errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) // markDiskFull adds ENOSPC to the error
 }
 
 // SyncFolder does nothing. NTFS journals directory changes and offers no way to sync a directory.

@@ -46,7 +46,7 @@ const (
 	PatternVariable    PatternKind = iota
 	PatternSequence                // A B
 	PatternAlternation             // A | B
-	PatternGroup                   // (A), or () without parts
+	PatternGroup                   // (A), or the empty group ()
 	PatternExclusion               // {- A -}
 	PatternPermute                 // PERMUTE(A, B)
 	PatternRepeat                  // A*, A+, A? or A{n,m}

@@ -55,7 +55,7 @@ type CommonTable struct {
 type Values struct {
 	Span
 	Rows   [][]Expr
-	Packed []PackedRows // additional rows; only with parser.Options.PackRows
+	Packed []PackedRows // additional rows; set only if parser.Options.PackRows is enabled
 }
 
 // PackedRows is a run of VALUES rows stored as text. Use parser.ValueRows to read it.

@@ -29,9 +29,10 @@ type Source struct {
 	FromEnd    bool       `parser:"@( FROM END )? )?"`
 	Rejects    *Rejects   `parser:"@@?"`
 	Event      *EventTime `parser:"@@?"`
-	Trailing   *Rejects   `parser:"@@?"` // the clause after EVENT TIME; moved to Rejects unless it is a duplicate
-	Alias      *Name      `parser:"( AS @@"`
-	Columns    []*Name    `parser:"( '(' @@ ( ',' @@ )* ')' )? )?"`
+	// REJECTS INTO written after EVENT TIME; the parser moves it to Rejects if that is unset
+	Trailing *Rejects `parser:"@@?"`
+	Alias    *Name    `parser:"( AS @@"`
+	Columns  []*Name  `parser:"( '(' @@ ( ',' @@ )* ')' )? )?"`
 }
 
 // Rejects is the clause REJECTS INTO sink.
@@ -189,8 +190,8 @@ type Renaming struct {
 	To   *Name   `parser:"@@"`
 }
 
-// Aggregate is AGGREGATE items [BY keys] [EMIT …]. The Alone field holds the keys of a GROUP BY
-// written without AGGREGATE.
+// Aggregate is AGGREGATE items [BY keys] [EMIT …]. If GROUP BY is written without AGGREGATE, its
+// keys are stored in the Alone field.
 type Aggregate struct {
 	Span
 	Items []*Item `parser:"( AGGREGATE ( @@ ( ',' @@ )* )?"`

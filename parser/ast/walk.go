@@ -1,7 +1,7 @@
 package ast
 
-// Walk traverses e in preorder, calling visit for each expression. If visit returns false, Walk
-// skips that expression's children. Walk does not enter subqueries.
+// Walk traverses e in preorder, calling the visit function for each expression. If that function
+// returns false, Walk skips the expression's children. Walk does not enter subqueries.
 func Walk(e Expr, visit func(Expr) bool) {
 	if e == nil || !visit(e) {
 		return

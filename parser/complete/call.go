@@ -83,8 +83,8 @@ func (w *walker) call(function string) {
 	}
 }
 
-// filterClause reads an aggregate's FILTER (WHERE …) clause. Until WHERE appears, the text could
-// also be the FILTER verb.
+// filterClause reads an aggregate's FILTER (WHERE …) clause. Until WHERE has been typed, the text
+// could also be the FILTER verb.
 func (w *walker) filterClause(grouping bool) {
 	w.at += 2
 	if w.end() && !grouping {

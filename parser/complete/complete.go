@@ -51,7 +51,7 @@ type Pipeline struct {
 	From, To int   // byte range of the pipeline before the current verb
 	Starts   []int // start offsets of the source and verbs in that range
 	Join     bool  // the range ends in a JOIN's source, so both sides are in scope
-	Close    bool  // the text is incomplete until a ")" is inserted at offset To
+	Close    bool  // a ")" must be inserted at the To offset to complete the text
 	Sees     bool  // the pipeline is a subquery expression, so it can refer to outer columns
 	Select   bool  // the pipeline is the FROM clause of an SQL SELECT
 }
@@ -64,10 +64,10 @@ type Expected struct {
 	Quote     byte   // the opening quote (', " or `), $ for a parameter, or 0
 	Kinds     Kind
 	Words     []Word
-	Qualifier []string   // the names before the dot; a list subscript is represented by the Element constant
+	Qualifier []string   // names before the dot; the Element constant stands for a list subscript
 	Pipelines []Pipeline // outermost first
 	Arguments []string   // parameters of the function being defined
-	Option    string     // lowercase name of the option being set, or the constant DatePart or Zone
+	Option    string     // lowercase name of the option being set, or one of the constants DatePart and Zone
 	Use       Use        // the construct that the option belongs to
 	Path      string     // the literal path that the option follows, if any
 	Params    []string   // $names used elsewhere in the text

@@ -6,8 +6,8 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// fitsExpr offers everything that can start an expression. It offers the keyword NOT only if its
-// boolean argument is true.
+// fitsExpr offers everything that can start an expression. It includes the keyword NOT only if the
+// caller requests it.
 func (w *walker) fitsExpr(not bool) {
 	w.offerKinds(w.exprs)
 	if w.exprs&Scalars == 0 {
@@ -41,8 +41,8 @@ func (w *walker) sum(not bool) {
 	}
 }
 
-// comparison reads an optional comparison after an operand has been read by the sum method. It also
-// offers the operators that may follow.
+// comparison reads an optional comparison whose left operand has already been read by sum(). It
+// also offers the operators that may follow.
 func (w *walker) comparison() {
 	if w.exprs&Scalars != 0 {
 		w.offer("AND", "OR", "IN", "IS", "LIKE", "BETWEEN", "NOT IN", "NOT LIKE", "NOT BETWEEN")

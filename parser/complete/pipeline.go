@@ -186,8 +186,8 @@ func (w *walker) isVerb() bool {
 	}
 }
 
-// source reads the source of a FROM or JOIN. For FROM, the argument named own is the pipeline that
-// starts with this source. For JOIN, it is nil.
+// source reads the source of a FROM or JOIN. For FROM, the "own" argument is the pipeline that
+// starts with this source. For JOIN, that argument is nil.
 func (w *walker) source(own *Pipeline) {
 	w.offerKinds(Sources | Files | Params)
 	soFar := func() {

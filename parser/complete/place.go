@@ -40,8 +40,8 @@ func placeAt(text string, cursor int) (p place, ok bool) {
 	case lex.Op:
 		return p, true
 	case lex.Comment:
-		// At the end of a comment, the cursor is still inside it if it is a line comment, but not
-		// if it is a block comment.
+		// A cursor at the end of a line comment is still inside the comment. A cursor at the end of
+		// a block comment is not.
 		return p, !strings.HasPrefix(t.Value, "--")
 	case lex.String, lex.Quoted, lex.Number, lex.Unit:
 		return place{}, false

@@ -107,8 +107,8 @@ func (w *walker) job() {
 	w.pipeline(pipelineUse{top: true})
 }
 
-// options reads (name = value, …). If the options belong to a source, the argument named own is
-// that source's pipeline. Otherwise it is nil.
+// options reads (name = value, …). If the options belong to a source, the "own" argument is that
+// source's pipeline. Otherwise it is nil.
 func (w *walker) options(use Use, own *Pipeline) {
 	before := w.peek(0).Pos.Offset
 	if w.want.Path = ""; w.peek(-1).Type == lex.String {
@@ -117,8 +117,8 @@ func (w *walker) options(use Use, own *Pipeline) {
 	w.inParens(func() {
 		first := isOp(w.peek(-1), "(")
 		if own != nil && strings.EqualFold(w.peek(0).Value, "columns") {
-			// The options that precede the "columns" option affect how the file's columns are
-			// inferred, so include them.
+			// Include the options that precede the "columns" option, because they affect how the
+			// file's columns are inferred.
 			own.To, own.Close = before, false
 			if !first {
 				own.To, own.Close = w.peek(-1).Pos.Offset, true

@@ -143,7 +143,7 @@ func (w *walker) verb(p *Pipeline) {
 	w.last = word
 }
 
-// close reads the closing parenthesis of a verb if there was an opening one.
+// close reads a verb's closing parenthesis, if its arguments started with an opening parenthesis.
 func (w *walker) close(opened bool) {
 	if opened {
 		w.needOp(")")

@@ -202,7 +202,8 @@ func (w *walker) text(t lexer.Token) string {
 	return t.Value
 }
 
-// enter and the matching leave method limit the recursion depth.
+// enter increments the recursion depth and enforces its limit. Each call must be paired with
+// leave().
 func (w *walker) enter() {
 	if w.depth++; w.depth > maxDepth {
 		w.want = Expected{}

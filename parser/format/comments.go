@@ -17,7 +17,7 @@ type printer struct {
 	flat     bool          // print everything on one line
 	out      []byte
 	column   int
-	begin    int // offset of the current line in the output
+	begin    int // output offset at which the current line starts
 	indent   int // indentation for comments above the current line
 }
 

@@ -122,7 +122,7 @@ func anchors(a, b []string) [][2]int {
 
 // ascending returns the longest subsequence of pairs whose second elements are increasing.
 func ascending(pairs [][2]int) [][2]int {
-	var tails []int // tails[n] ends the best subsequence of length n+1
+	var tails []int // tails[n] is the last element of the best subsequence of length n+1
 	previous := make([]int, len(pairs))
 	for k, p := range pairs {
 		n := sort.Search(len(tails), func(n int) bool { return pairs[tails[n]][1] >= p[1] })

@@ -12,7 +12,7 @@ type doc struct {
 	kind   docKind
 	text   string // content of a docText
 	at     int    // for a break, the source offset of the next token
-	deeper bool   // for a break, indent preceding comments one more level
+	deeper bool   // for a break, whether to indent the preceding comments one more level
 	kids   []*doc
 	breaks bool // contains a forced break
 }
@@ -24,7 +24,7 @@ const (
 	docLine         // a break that is printed as a space if its group fits on one line
 	docSoft         // a break that is omitted if its group fits on one line
 	docHard         // always a newline
-	docEdge         // a docHard just inside a bracket; omitted in single-line output
+	docEdge         // like docHard, but just inside a bracket; omitted in single-line output
 	docCat
 	docNest // indents its children by one level
 	docGroup

@@ -2,8 +2,8 @@ package format
 
 import "github.com/rainsql/rainsql/parser/ast"
 
-// bracketed formats a bracketed list, either on one line or with one item per line. The at argument
-// holds the source offsets of the items, and the end argument is the offset of the closing bracket.
+// bracketed formats a bracketed list, either on one line or with one item per line. It takes the
+// source offsets of the items (at) and of the closing bracket (end).
 func (b *builder) bracketed(open string, list []*doc, at []int, end int, closing string) *doc {
 	if len(list) == 0 {
 		return text(open + closing)

@@ -19,8 +19,8 @@ type builder struct {
 // count.
 //
 // A group that contains a comment is broken across lines, so that the comment stays next to its
-// item. The end of the range must be the offset of one of the group's line breaks. A comment that
-// the formatter moves then stays within the range, which keeps formatting idempotent.
+// item. The range must end at the offset of one of the group's line breaks. This ensures that a
+// comment stays within the range even if the formatter moves it, which keeps formatting idempotent.
 func (b *builder) commented(from, to int, onlyLine bool) bool {
 	i := sort.Search(len(b.comments), func(i int) bool { return b.comments[i].Start >= from })
 	for ; i < len(b.comments) && b.comments[i].Start < to; i++ {
@@ -247,7 +247,7 @@ func (b *builder) source(s *ast.Source) *doc {
 	if s.FromEnd {
 		kids = append(kids, text(" FROM END"))
 	}
-	clauses := map[int]*doc{} // by offset, because they can be written in either order
+	clauses := map[int]*doc{} // keyed by offset, because the clauses can be written in either order
 	for _, r := range []*ast.Rejects{s.Rejects, s.Trailing} {
 		if r != nil {
 			clauses[r.Pos.Offset] = cat(text("REJECTS INTO "), b.sink(r.Sink))

@@ -85,7 +85,7 @@ func (Definition) Lex(filename string, r io.Reader) (lexer.Lexer, error) {
 }
 
 // newScanner returns a scanner for src, skipping the byte order mark that some editors write. The
-// at argument is the position of src in its file.
+// "at" argument is the position of src in its file.
 func newScanner(at lexer.Position, src string) *Scanner {
 	s := &Scanner{file: at.Filename, src: src, line: at.Line, col: at.Column, words: load().words}
 	if strings.HasPrefix(src, "\ufeff") {

@@ -7,7 +7,8 @@ import (
 )
 
 // A patternTracker detects the PATTERN clause of MATCH_RECOGNIZE. The characters ?, ^ and $ are
-// operators only there. Elsewhere they are errors with specific hints, or start a parameter.
+// operators only there. Elsewhere, they either start a parameter or cause an error with a specific
+// hint.
 type patternTracker struct {
 	inMatch      bool // MATCH_RECOGNIZE has appeared in this statement
 	afterKeyword bool // the previous token was PATTERN

@@ -111,13 +111,13 @@ type letDefinition struct {
 	columns   []*ast.Name // new names for the pipeline's columns, if any
 	pipe      *ast.Pipeline
 	src       string
-	env       *definitions[letDefinition] // the LETs defined before this one, which this one may use
+	env       *definitions[letDefinition] // the earlier LETs, which this definition may use
 	macros    *definitions[macro]
 	broken    bool
-	unchecked bool // defined in WITH, so bound only when used
+	unchecked bool // defined in a WITH clause, so it is bound only when used
 	outer     int  // number of outer tables visible at the definition
 	recursive bool
-	rows      *textRows // rows that a recursive query has found so far; used instead of the pipe field
+	rows      *textRows // rows found so far by a recursive query; replaces the pipe field
 }
 
 // An Analyzer binds the statements of one script.
@@ -163,7 +163,7 @@ type Analyzer struct {
 
 	statement ast.Node // statement being bound
 	used      usage
-	widths    map[logical.Node]int // column counts of the plan nodes that are already counted in used
+	widths    map[logical.Node]int // column counts of the plan nodes already charged to the "used" field
 	window    *windowBuilder       // builder for the most recent window function
 	exprDepth int                  // depth of exprBinder.bind calls in the current pipeline
 	stopped   error

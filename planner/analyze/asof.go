@@ -14,7 +14,7 @@ import (
 // and one pair of values that are compared with an inequality.
 type asofCondition struct {
 	left, right []expr.Expr // the equality keys, followed by the value used in the inequality
-	op          string      // left-to-right comparison: >=, >, <=, < or NEAREST
+	op          string      // operator comparing left with right: >=, >, <=, < or NEAREST
 }
 
 // bindAsofJoin binds [LEFT] ASOF JOIN, which matches each left row with the closest right row. To
@@ -260,8 +260,8 @@ func (a *Analyzer) matchedRightRow(m *mergedTables, on asofCondition, within exp
 }
 
 // nearestRightRow returns an expression for the closest right row at or before each row. If the
-// next flag is set, it looks at or after the row instead. If the strictly flag is set, rows with an
-// equal value are excluded.
+// "next" flag is set, it looks at or after the row instead. If the "strictly" flag is set, rows
+// with an equal value are excluded.
 func (a *Analyzer) nearestRightRow(m *mergedTables, next, strictly bool) expr.Expr {
 	ref := func(name string) ast.Expr { return &ast.Ref{Name: ast.Name{Text: name}} }
 	dir := func(desc bool) string {
@@ -286,7 +286,7 @@ func (a *Analyzer) nearestRightRow(m *mergedTables, next, strictly bool) expr.Ex
 }
 
 // restoreLeftRows sets t to the left rows of m, extended with the columns of the matching right
-// row. Unmatched rows are kept only if the flag named all is set.
+// row. Unmatched rows are kept only if the "all" flag is set.
 func (a *Analyzer) restoreLeftRows(t *boundTable, m *mergedTables, match expr.Expr, all bool) {
 	found := a.newColumn("match", match.Type())
 	node := extendNode(m.node, []logical.Item{{Column: found, Expr: match}})

@@ -13,9 +13,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// maxExpansionNodes limits the expression nodes that a statement may have beyond those written in
-// its text. Aliases, functions and CASE operands are expanded inline, so a short query can grow
-// exponentially.
+// maxExpansionNodes limits how many expression nodes expansion may add to a statement. Aliases,
+// functions and CASE operands are expanded inline, so a short query can grow exponentially.
 const maxExpansionNodes = 1_000_000
 
 // maxPlanColumns limits the total number of columns across a statement's plan nodes. Each join,
@@ -23,7 +22,7 @@ const maxExpansionNodes = 1_000_000
 const maxPlanColumns = 2_000_000
 
 // maxTypeFields limits the number of fields, at any depth, in the result type of a function. The
-// limit is needed because nesting two copies of a struct in another struct doubles that number.
+// limit is needed because each level of nesting two copies of a struct doubles the field count.
 const maxTypeFields = 100_000
 
 // usage tracks the resources that the binder has used so far. The binder restores an earlier value

@@ -42,7 +42,7 @@ func (b *exprBinder) expandRowComparison(e *ast.Binary) ast.Expr {
 		case "<", "<=", ">", ">=": // lexicographic order
 			out = join("OR", pair(e.Op[:1], i), join("AND", pair("=", i), out))
 		default:
-			b.a.report(errkind.UndefinedFunction, e, "", "operator %s does not support rows", e.Op)
+			b.a.report(errkind.UndefinedFunction, e, "", "operator %s cannot be applied to row values", e.Op)
 			return nil
 		}
 	}
@@ -249,14 +249,13 @@ func (b *exprBinder) listOfText(e, element ast.Expr) *ast.ListLit {
 	return list
 }
 
-// extremes lists the aggregates that are computed over a subquery to determine the result of a
-// comparison with ANY.
+// extremes lists the aggregates of a subquery that are needed to evaluate x op ANY (subquery).
 var extremes = []struct{ name, function string }{
 	{"least", "min"}, {"greatest", "max"}, {"rows", "count"}, {"known", "count"},
 }
 
-// extremesOf returns a query that computes the aggregates in the extremes list over the subquery's
-// only column. The result is one row with one struct column.
+// extremesOf returns a query that computes the aggregates listed in the extremes variable over the
+// subquery's only column. The result is one row with one struct column.
 func extremesOf(sub *ast.Pipeline) *ast.Pipeline {
 	value := ast.Name{Span: sub.Span, Text: "value", Quoted: true}
 	facts := &ast.StructLit{Span: sub.Span}

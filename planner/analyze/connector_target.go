@@ -15,8 +15,8 @@ import (
 )
 
 // bindKeyedTarget binds the key and delete options for a connector that performs upserts itself. It
-// appends connector.DeletedColumn to t, and replaces the key's names with those of the columns. It
-// returns false after an error.
+// appends connector.DeletedColumn to t, and replaces the names in the key option with the actual
+// column names. It returns false after an error.
 func (a *Analyzer) bindKeyedTarget(t *boundTable, at *ast.Options, o *connect.Options) bool {
 	if t.scope.poison {
 		return true
@@ -32,7 +32,7 @@ func (a *Analyzer) bindKeyedTarget(t *boundTable, at *ast.Options, o *connect.Op
 			return false
 		}
 		deleted = expr.MustCall("coalesce", cond, deleted)
-		if ref, ok := opt.Value.(*ast.Ref); ok { // as for files, a plain flag column is not written
+		if ref, ok := opt.Value.(*ast.Ref); ok { // as with file targets, a plain delete flag column is not written
 			t.scope = &scope{entries: slices.DeleteFunc(slices.Clone(t.scope.visible()), func(e scopeEntry) bool {
 				return strings.EqualFold(e.name, ref.Name.Text)
 			})}
@@ -41,7 +41,7 @@ func (a *Analyzer) bindKeyedTarget(t *boundTable, at *ast.Options, o *connect.Op
 	columns := t.scope.schema()
 	if _, exists, _ := columns.Index(connector.DeletedColumn); exists {
 		a.errorf(at, "rename the column, or write delete = "+connector.DeletedColumn,
-			"the column name %s is reserved in a target with a key", connector.DeletedColumn)
+			"the column name %s is reserved when the target has the key option", connector.DeletedColumn)
 		return false
 	}
 	for i, name := range o.Key {
@@ -76,6 +76,6 @@ func (a *Analyzer) checkConnectorTarget(at *ast.Sink, t incremental.Target) bool
 	if slices.Contains(registry.Lookup(t.Path).SinkOptions, "mode") {
 		hint += "; (mode = 'replace') rewrites the whole table on every change"
 	}
-	a.errorf(at.Path, hint, "the query has an updating result, so its target needs a key")
+	a.errorf(at.Path, hint, "the rows of this query's result can change, so its target requires the key option")
 	return false
 }

@@ -16,7 +16,7 @@ import (
 // Defaults for the EVENT TIME clause.
 const (
 	DefaultIdle  = time.Minute // how long an idle file holds back the watermark
-	DefaultAhead = time.Hour   // event times further ahead of the system clock do not advance the watermark
+	DefaultAhead = time.Hour   // event times more than this far ahead of the system clock do not advance the watermark
 )
 
 // bindEventTime binds an EVENT TIME clause at the current point in the pipeline. Bounded input has
@@ -89,8 +89,8 @@ func impliedEventTime(verbs []ast.Verb) *ast.EventTime {
 		case *ast.Aggregate:
 			for _, k := range slices.Concat(v.Keys, v.Alone) {
 				c, ok := k.Expr.(*ast.Call)
-				// A session would drop every row that is out of order, so it needs an explicit
-				// clause.
+				// A session window would drop every out-of-order row, so it needs an explicit EVENT
+				// TIME clause.
 				if !ok || eventWindows[strings.ToLower(c.Name.Text)] == "" || len(c.Args) == 0 ||
 					strings.EqualFold(c.Name.Text, "session") {
 					continue
@@ -266,10 +266,10 @@ func (a *Analyzer) convertToTimestamp(t *boundTable, ev *ast.EventTime, e scopeE
 	return made, true
 }
 
-// addClock adds a Clock node that tracks the event time of a stream. The query waits for an
-// out-of-order row until it has seen a row whose time is later by more than WATERMARK. The argument
-// named read is the time column before conversion. LATE INTO receives that column, so that the user
-// can see a string that failed to parse.
+// addClock adds a Clock node that tracks the event time of a stream. The query accepts an
+// out-of-order row until it has seen a row that is newer by more than the WATERMARK duration. The
+// "read" argument is the time column before conversion. LATE INTO receives that column, so that the
+// user can see a string that failed to parse.
 func (a *Analyzer) addClock(t *boundTable, ev *ast.EventTime, e scopeEntry, read logical.Column) {
 	c := &logical.EventTime{Path: t.flow.path, Idle: DefaultIdle, Ahead: DefaultAhead, Advance: ev.Advance}
 	n := &logical.Clock{Input: t.node, Time: &e.col, Settings: c}

@@ -73,7 +73,7 @@ func (a *Analyzer) bindWindowColumns(
 		a.errorf(c, "", "invalid call of %s(); expected %s", name, eventWindows[name])
 		return false
 	case g.windowed:
-		a.errorf(c, "use a separate AGGREGATE for each window", "BY allows only one event-time window")
+		a.errorf(c, "use a separate AGGREGATE for each window", "the BY clause can contain only one event-time window")
 		return false
 	}
 	g.windowed = true
@@ -160,7 +160,7 @@ func (a *Analyzer) reportTooManyWindows(c *ast.Call, name string, n int64) bool 
 }
 
 // unnestNumbers produces one row for each of first, first+step, …, last, and returns a reference to
-// that value. The argument named most is an upper bound on the number of values. The values are
+// that value. The "most" argument is an upper bound on the number of values. The values are
 // generated in blocks to keep batches small.
 func (a *Analyzer) unnestNumbers(t *boundTable, first, last expr.Expr, step, most int64) expr.Expr {
 	if most > windowBlock {
@@ -220,7 +220,7 @@ type windowMath struct {
 	days       bool       // every boundary is a midnight
 }
 
-// newWindowMath returns the windowMath for a window with durations d over values of type ts.
+// newWindowMath returns the windowMath for a window with the given durations and time column type.
 // Windows over a stream always use TIMESTAMP.
 func (a *Analyzer) newWindowMath(name string, ts types.Type, d [2]int64, over flowKind) *windowMath {
 	m := &windowMath{clock: types.TIMESTAMP, days: d[1]%microsPerDay == 0}

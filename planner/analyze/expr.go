@@ -52,8 +52,7 @@ func (b *exprBinder) bindCondition(e ast.Expr, where string) expr.Expr {
 	return x
 }
 
-// bindNode converts one syntax tree node to a typed expression. It must be called only by the bind
-// method.
+// bindNode converts one syntax tree node to a typed expression. Only bind() may call it.
 func (b *exprBinder) bindNode(e ast.Expr) expr.Expr {
 	if r, ok := e.(*ast.Ref); ok {
 		if x := b.findLambdaParameter(r.Name.Text); x != nil {
@@ -244,9 +243,8 @@ func (b *exprBinder) bindField(e *ast.Field) expr.Expr {
 	return b.newCall(e, []ast.Expr{e.X, e}, "struct_extract", x, expr.Constant(e.Name.Text))
 }
 
-// isStructField reports whether name.field refers to a struct field. That is the case if two
-// conditions hold: the table called name has no such column, and a struct column called name has
-// such a field.
+// isStructField reports whether a qualified name such as a.b refers to a struct field. That is the
+// case if no table "a" has a column "b", and a struct column "a" has a field "b".
 func (b *exprBinder) isStructField(name, field string) bool {
 	if _, missing := b.scope.lookup(name, field); missing == nil {
 		return false

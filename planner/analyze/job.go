@@ -117,7 +117,8 @@ func (a *Analyzer) bindCreateJob(b *ast.CreateJob) *CreateJob {
 			"LIMIT is not allowed in a job, which runs continuously")
 		return nil
 	case plan.Target == nil:
-		a.errorf(b.Value, "end the pipeline with INTO 'name.csv'", "a job must write its rows to a file")
+		a.errorf(b.Value, "end the pipeline with INTO 'name.csv'",
+			"a job must write its rows to a file, topic or table")
 		return nil
 	case !registry.Lookup(plan.Target.Path).Shared:
 		a.errorf(b.Value, "write to the file store, and download the file with 'rainsql fs get'",

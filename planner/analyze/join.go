@@ -49,8 +49,8 @@ func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 	}
 	var merged []logical.Item
 	var sides *joinSides
-	// Appending in place keeps the binding time linear in the length of a chain of joins. It is
-	// safe because nothing else extends the left scope.
+	// Append in place, so that binding a chain of joins takes linear time. This is safe because
+	// nothing else extends the left scope.
 	both := &scope{
 		entries:      append(t.scope.entries, right.scope.entries...),
 		source:       t.scope.source,
@@ -91,7 +91,7 @@ func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 }
 
 // bindLateral binds the source of a join. A subquery in the source can refer to columns of the left
-// input. The columns that it refers to are also returned.
+// input, and bindLateral also returns those columns.
 func (a *Analyzer) bindLateral(t *boundTable, v *ast.Join) (right *boundTable, used []logical.Column) {
 	kind := strings.ToUpper(v.Kind)
 	if v.Source == nil || v.Source.Sub == nil || t.scope.poison || kind == "RIGHT" || kind == "FULL" {
@@ -175,8 +175,8 @@ func withComputed(n logical.Node, items []logical.Item) logical.Node {
 	return &logical.Extend{Input: n, Items: items}
 }
 
-// bindUsing binds USING (k, …). Each key appears once, before the other columns. The two columns
-// that it replaces remain accessible by their qualified names. The result named merged holds the
+// bindUsing binds USING (k, …). Each key appears once, before the other columns. The original left
+// and right key columns remain accessible by their qualified names. The "merged" result holds the
 // keys of a FULL JOIN, which are computed from both sides.
 func (a *Analyzer) bindUsing(
 	t, right *boundTable, j *logical.Join, names []*ast.Name,
@@ -219,8 +219,8 @@ func (a *Analyzer) bindUsing(
 	j.Left, j.Right = withComputed(j.Left, leftItems), withComputed(j.Right, rightItems)
 	entries := t.scope.entries
 	if j.Kind.Pairs() && t.scope.fromUsing && startsWithUnqualified(entries, leftKeys) {
-		// Overwriting the previous join's keys in place keeps the binding time linear in the length
-		// of a chain of joins.
+		// Overwrite the previous join's keys in place, so that binding a chain of joins takes
+		// linear time.
 		copy(entries, keys)
 	} else {
 		entries = append(keys, entries...)

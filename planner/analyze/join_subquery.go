@@ -13,7 +13,7 @@ import (
 // reads both sides is computed on the joined rows, which is correct only for an inner join.
 type joinSides struct {
 	join *logical.Join
-	// Deferred functions that attach subqueries; used when a subquery reads both sides.
+	// These deferred functions attach the subqueries that read both sides.
 	after      []func(*boundTable) bool
 	results    map[int]bool // IDs of the result columns of the deferred subqueries
 	conditions []expr.Expr  // conditions that read the results of the deferred subqueries

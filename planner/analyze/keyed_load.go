@@ -162,8 +162,8 @@ func textColumns(file *Table, rows *scope) (list types.Schema) {
 }
 
 // excludeKeys removes from t the rows whose keys also occur in the other table. NULL keys compare
-// equal. The argument named guessed holds the inferred types of t's columns, some of which are read
-// as strings.
+// equal. The "guessed" argument holds the inferred types of t's columns, some of which are read as
+// strings.
 func (a *Analyzer) excludeKeys(t, others *boundTable, at ast.Node, keys []ast.Expr, guessed types.Schema) {
 	join := &logical.Join{Kind: logical.AntiJoin, Left: t.node, Right: others.node}
 	for _, k := range keys {

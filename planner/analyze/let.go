@@ -35,8 +35,8 @@ func (a *Analyzer) scanShared(u *usedLet, name string) *boundTable {
 	out := &boundTable{scope: u.table.scope.clone(), sorted: u.table.sorted}
 	scan := &logical.SharedScan{ID: u.shared.ID, Name: u.shared.Name}
 	fresh := map[int]logical.Column{}
-	// Skip columns that are out of scope. They would accumulate along a chain of LETs and double
-	// with each self-join.
+	// Skip columns that are out of scope. Otherwise they would accumulate along a chain of LETs and
+	// double with each self-join.
 	live := u.table.liveColumns()
 	for _, c := range u.shared.Input.Columns() {
 		if !live[c.ID] {

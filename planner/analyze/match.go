@@ -85,7 +85,7 @@ func (a *Analyzer) bindMatch(t *boundTable, v *ast.Match) {
 		n.Passed = append(n.Passed, e.col)
 	}
 	if len(out.entries) == 0 && !t.scope.poison && len(a.diags.List) == before {
-		a.errorf(v, "", "MATCH_RECOGNIZE needs MEASURES, PARTITION BY or ALL ROWS PER MATCH to produce a column")
+		a.errorf(v, "", "MATCH_RECOGNIZE has no output columns; add MEASURES, PARTITION BY or ALL ROWS PER MATCH")
 	}
 	n.Input, n.Passed = t.node, distinctColumns(n.Passed)
 	if out.poison = t.scope.poison || len(a.diags.List) > before; !out.poison {
@@ -145,7 +145,8 @@ func (m *matchBinder) bindKeys(t *boundTable, v *ast.Match) (keys []scopeEntry) 
 	return keys
 }
 
-// bindWithin returns the timestamp that WITHIN limits, or nil after an error.
+// bindWithin returns the timestamp expression that the WITHIN limit applies to, or nil after an
+// error.
 func (m *matchBinder) bindWithin(within ast.Expr) expr.Expr {
 	n, before := m.node, len(m.a.diags.List)
 	n.Search.Within = m.bindMicroseconds(within)
@@ -283,7 +284,8 @@ func (m *matchBinder) bindDefinitions(t *boundTable, v *ast.Match) {
 		switch cond := m.bindExpr(t, d.Cond, "DEFINE"); {
 		case cond == nil:
 		case expr.Volatile(cond):
-			// The search may test a row many times and relies on getting the same answer.
+			// The search may test a row many times, so a condition must return the same result each
+			// time.
 			m.a.errorf(d.Cond, "", "DEFINE cannot call a volatile function such as random(); compute it beforehand")
 		case cond.Type().Kind == types.Null:
 			n.Conditions[variable] = expr.Null(types.BOOL)

@@ -23,7 +23,8 @@ func (c *patternCompiler) emit(op rowpattern.Op, arg int) int {
 	return len(c.program) - 1
 }
 
-// compile appends the instructions for p. The row argument is the operation that consumes a row.
+// compile appends the instructions for p. The "row" argument is the opcode to emit for consuming a
+// row.
 func (c *patternCompiler) compile(p *ast.Pattern, row rowpattern.Op) {
 	if c.visits++; c.isTooLarge() {
 		return

@@ -41,8 +41,8 @@ func (m *matchBinder) term(t logical.MatchTerm, typ types.Type) expr.Expr {
 	return col.Ref()
 }
 
-// termName returns the name that EXPLAIN shows. It must identify the term, because the description
-// of a stream's state contains it.
+// termName returns the name that EXPLAIN shows. The name must identify the term, because it is part
+// of the description of a stream's state.
 func (m *matchBinder) termName(t logical.MatchTerm) string {
 	nav, set := t.Term, m.node.Search.Sets[t.Term.Set].Name
 	name := strings.ReplaceAll(string(nav.Kind), " ", "_") + "(" + set + ")"
@@ -209,7 +209,7 @@ func (m *matchBinder) bindClassifier(c *ast.Call) expr.Expr {
 }
 
 // A rowArgument converts the arguments of a navigation or aggregate function to expressions over a
-// single row, and collects the sets that qualify their columns.
+// single row, and collects the variable sets that qualify their columns.
 type rowArgument struct {
 	m    *matchBinder
 	sets []int
@@ -362,6 +362,7 @@ func (m *matchBinder) bindAggregate(b *exprBinder, c *ast.Call) expr.Expr {
 		return expr.MustCall("/", expr.MustBuild(expr.NewCast(sum, types.FLOAT, false)), count)
 	}
 	m.a.report(errkind.Unsupported, c, "",
-		"DEFINE supports only the aggregates count, min, max, and sum and avg of numbers, without DISTINCT")
+		"DEFINE supports only the aggregates count, min, max, sum and avg, without DISTINCT; "+
+			"sum and avg require numbers")
 	return nil
 }

@@ -124,8 +124,8 @@ func (a *Analyzer) bindDropMaterializedView(b *ast.Control) Statement {
 	if !a.checkJobsAvailable(b, "materialized views") {
 		return nil
 	}
-	// A table file with the same name must not make the view's name ambiguous, because the view
-	// could then not be dropped.
+	// Name the view's file explicitly. Otherwise a table file with the same name would make the
+	// name ambiguous, and the view could not be dropped.
 	file, ok := b.Name.Text+MaterializedViewExtension, true
 	if !a.isMaterializedView(file) {
 		file, ok = a.storedTable(b.Name)

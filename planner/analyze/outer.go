@@ -7,7 +7,7 @@ import (
 )
 
 // An outerTable is a relation whose columns are visible to the subquery being bound. The subquery
-// is correlated if the field named used is not empty.
+// is correlated if its "used" field is not empty.
 type outerTable struct {
 	table  *boundTable
 	scope  *scope

@@ -103,9 +103,8 @@ func readsColumnOf(e ast.Expr, s *scope) (found bool) {
 	return found
 }
 
-// retryWithOuterAggregates calls the bind function. If binding finds that a subquery contains
-// aggregates that belong to v, retryWithOuterAggregates restores the state and calls the function
-// again.
+// retryWithOuterAggregates runs the bind callback. If a subquery turns out to contain aggregates
+// that belong to v, it restores the analyzer's state and runs the callback again.
 func (a *Analyzer) retryWithOuterAggregates(t *boundTable, v *ast.Select, bind func()) {
 	table, entries, errors, shared := *t, len(t.scope.entries), len(a.diags.List), len(a.shared)
 	for {

@@ -115,8 +115,8 @@ func (a *Analyzer) checkPivot(t *boundTable, v *ast.Pivot) (used map[int]bool, o
 }
 
 // pivotValues returns the values in the IN list or, without one, all distinct values of the key.
-// The result named text is true if the values are strings that must be compared with the key cast
-// to STRING.
+// The boolean "text" result is true if the values are strings that must be compared with the key
+// cast to STRING.
 func (a *Analyzer) pivotValues(t *boundTable, v *ast.Pivot, key scopeEntry) (list []pivotValue, text, ok bool) {
 	for _, it := range v.Values {
 		if it.Star != nil {

@@ -24,7 +24,7 @@ var postgresFunctions = map[string]string{
 	"current_role": "current_setting('rainsql.user')", "user": "current_setting('rainsql.user')",
 	"pg_get_userbyid": "CASE WHEN $1 = 10 THEN current_setting('rainsql.user') ELSE 'unknown (OID=' || $1 || ')' END",
 
-	"pg_table_is_visible": "$1 < 13000 OR $1 >= 16384", // excludes the OIDs of information_schema
+	"pg_table_is_visible": "$1 < 13000 OR $1 >= 16384", // excludes the OIDs of objects in information_schema
 	"pg_type_is_visible":  "$1 IS NOT NULL", "pg_function_is_visible": "$1 IS NOT NULL",
 	"pg_collation_is_visible":    "$1 IS NOT NULL",
 	"pg_relation_is_publishable": "false", "pg_is_in_recovery": "false", "pg_my_temp_schema": "0",

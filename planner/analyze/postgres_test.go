@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// postgresPlan plans a query for a PostgreSQL client. The argument named unknown lists the
-// parameters that have no value yet.
+// postgresPlan plans a query for a PostgreSQL client. The "unknown" argument lists the parameters
+// that have no value yet.
 func postgresPlan(t *testing.T, src string, unknown ...string) (*logical.Sink, *Analyzer) {
 	t.Helper()
 	script, err := parser.Parse("test", src)

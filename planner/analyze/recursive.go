@@ -35,8 +35,8 @@ type textRows struct {
 	cells [][]*string
 	read  bool // the query has read these rows
 
-	// outer lists the outer query's columns that the rows are correlated with. Their values follow
-	// the regular values in each row.
+	// outer lists the outer query's columns that the rows are correlated with. Each row stores the
+	// values of those columns after its regular values.
 	outer []logical.Column
 }
 
@@ -194,8 +194,8 @@ func (a *Analyzer) findOuterOfRecursion(at ast.Node, found *textRows) bool {
 	return true
 }
 
-// queryRows runs the plan of t and returns its rows as strings, after casting them to the column
-// types of the rows found so far.
+// queryRows runs the plan of t and returns its rows as strings, after casting them to the recursive
+// table's column types.
 func (a *Analyzer) queryRows(t *boundTable, at ast.Node, found *textRows) (rows [][]*string, ok bool) {
 	want, node := found.types, t.node
 	texts := make([]expr.Expr, len(want), len(want)+len(found.outer))

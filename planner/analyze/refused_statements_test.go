@@ -122,7 +122,7 @@ func TestRefusedStatements(t *testing.T) {
 		"CREATE JOB j AS FROM 't.csv' FOLLOW INTO 'u.csv'":                                "",
 		"CREATE JOB j AS FROM 't.csv' INTO 'u.csv'":                                       "FROM 't.csv' INTO 'u.csv': a job must read a stream, but this query is bounded / add FOLLOW after the source: FROM 'events/*.jsonl' FOLLOW …",
 		"CREATE JOB j AS FROM 't.csv' FOLLOW LIMIT 3 INTO 'u.csv'":                        "FROM 't.csv' FOLLOW LIMIT 3 INTO 'u.csv': LIMIT is not allowed in a job, which runs continuously / remove LIMIT, and use DROP JOB to stop the job",
-		"CREATE JOB j AS FROM 't.csv' FOLLOW":                                             "FROM 't.csv' FOLLOW: a job must write its rows to a file / end the pipeline with INTO 'name.csv'",
+		"CREATE JOB j AS FROM 't.csv' FOLLOW":                                             "FROM 't.csv' FOLLOW: a job must write its rows to a file, topic or table / end the pipeline with INTO 'name.csv'",
 		"CREATE JOB j AS FROM 't.csv' FOLLOW INTO './u.csv'":                              "FROM 't.csv' FOLLOW INTO './u.csv': a job cannot write to the local file './u.csv', because the job keeps running after this session ends / write to the file store, and download the file with 'rainsql fs get'",
 		"CREATE JOB j AS FROM 'https://ann:secret@example.org/t.csv' FOLLOW INTO 'u.csv'": "FROM 'https://ann:secret@example.org/t.csv' FOLLOW INTO 'u.csv': a job cannot contain a secret in a URL, because its query text is stored / remove the secret, and put it in the servers' --secrets file",
 		"PAUSE JOB j DRAIN":       "PAUSE JOB j DRAIN: DRAIN is only allowed with DROP JOB / write DROP JOB j DRAIN",

@@ -37,12 +37,12 @@ type scope struct {
 	names        *selectNames    // state of the SELECT being bound, or nil
 	index        *nameIndex      // index of entries; nil if not built or invalidated
 	fromUsing    bool            // the scope was created by USING, so the next USING may overwrite its keys
-	hints        int             // number of hints that the find method has computed
+	hints        int             // number of hints computed so far by find()
 }
 
 // A nameIndex speeds up lookups by folded name in a large scope.
 type nameIndex struct {
-	of      []scopeEntry // the entries at the last lookup; appending entries does not invalidate the index
+	of      []scopeEntry // the entries as of the last lookup; the index stays valid if more are appended
 	added   int          // number of entries added to the maps
 	tables  map[string]bool
 	at      map[qualifiedName][]int // nil until enough lookups justify building it
@@ -98,7 +98,8 @@ func (s *scope) candidates(table, name string) []scopeEntry {
 
 func foldCase(name string) string { return strings.ToLower(strings.ToUpper(name)) }
 
-// foldName returns the same string for all names that the lookup method can treat as equal.
+// foldName normalizes a name, so that all names that lookup() may treat as equal map to the same
+// string.
 func foldName(name string) string { return foldCase(strings.TrimSpace(name)) }
 
 // hasColumn reports whether name resolves to a column.

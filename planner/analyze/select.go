@@ -144,8 +144,7 @@ func (a *Analyzer) bindDistinctOn(t *boundTable, keys []ast.Expr, selected *scop
 }
 
 // bindSelectOrder binds ORDER BY. Each key is the position or name of an output column, or an
-// expression over the input. The result named computed holds the additional items needed for the
-// keys.
+// expression over the input. The "computed" result holds the additional items needed for the keys.
 func (a *Analyzer) bindSelectOrder(
 	t *boundTable, v *ast.Select, entries []scopeEntry, items []logical.Item,
 ) (keys []logical.SortKey, computed []logical.Item, ok bool) {
@@ -210,7 +209,7 @@ func isWordAll(e ast.Expr) bool {
 }
 
 // findOrdered returns the output column that an ORDER BY key refers to by position or name. The
-// result named valid is false after an error.
+// "valid" result is false after an error.
 func (a *Analyzer) findOrdered(e ast.Expr, s *scope) (found scopeEntry, ok, valid bool) {
 	entries := s.entries
 	switch e := ast.Unparen(e).(type) {

@@ -15,11 +15,12 @@ import (
 type selectGroups struct {
 	input    *scope // scope before grouping
 	keys     []selectKey
-	index    expr.Index // index over the values of the keys that have been indexed so far
+	index    expr.Index // hash index over the key expressions added so far
 	indexed  int
 	computed bool                         // at least one indexed key is not a plain column
 	calls    map[*ast.Call]logical.Column // result column of each aggregate call
-	// maps each constant item that GROUP BY refers to by number to its key position
+	// constants holds the constant items that GROUP BY refers to by number, and maps each to its
+	// key position.
 	constants map[ast.Expr]int
 	sets      [][]int       // grouping sets, as indexes into keys; a plain GROUP BY has a single set
 	setsOfKey [][]expr.Expr // built by setsWith
@@ -229,7 +230,7 @@ func (a *Analyzer) bindSelectKeys(t *boundTable, v *ast.Select, g *selectGroups)
 		for _, have := range sets {
 			for _, more := range of {
 				if len(of) > 1 {
-					have = slices.Clip(have) // force append to copy
+					have = slices.Clip(have) // force the next append to make a copy
 					a.reserve(int64(len(have)) * positionBytes)
 				}
 				a.reserve(int64(len(more)) * positionBytes)

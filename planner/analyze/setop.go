@@ -42,8 +42,8 @@ func (a *Analyzer) bindSetOp(t *boundTable, v *ast.SetOp) {
 
 // flattenUnion turns a newly built (a UNION ALL b) UNION ALL c into a single union of three inputs.
 // Nested unions pass each row through every enclosing level, and checking their graph takes
-// quadratic time. If the distinct argument is true, the result will be deduplicated, so a Distinct
-// on the left input is dropped.
+// quadratic time. If the "distinct" flag is set, the result will be deduplicated, so a Distinct on
+// the left input is dropped.
 func (a *Analyzer) flattenUnion(set *logical.SetOp, distinct bool) {
 	if _, old := a.widths[set]; old || set.Kind != logical.UnionAll {
 		return // no new union was built because one side is an empty source

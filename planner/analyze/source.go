@@ -105,7 +105,8 @@ func (a *Analyzer) bindSourceRows(s *ast.Source) *boundTable {
 			"WITH ORDINALITY only applies to functions; use row_number() OVER () to number the rows of a table")
 	}
 	if s.Follow && s.Path == nil && s.Stdin == nil && t.flow.kind == bounded && !t.scope.poison {
-		a.errorf(s, "put FOLLOW directly after the path, inside the subquery or LET", "FOLLOW only applies to files")
+		a.errorf(s, "put FOLLOW directly after the path, inside the subquery or LET",
+			"FOLLOW cannot be applied to this kind of source")
 	}
 	return t
 }

@@ -33,7 +33,7 @@ type Stream struct {
 	// MayRestart is like Restart, but applies only if the query cannot resume from its checkpoint.
 	MayRestart bool
 
-	sinks map[string]boundSink // by path
+	sinks map[string]boundSink // keyed by path
 }
 
 // A boundSink is a target of a continuous query. It is checked a second time once the kind of rows
@@ -58,7 +58,7 @@ type streamFlow struct {
 	time  string         // name of the column given in EVENT TIME
 	event int            // ID of the event time column, or 0
 	path  string         // source path; empty once sources are combined
-	file  logical.Column // the _file column, kept across TRANSFORM so that each file can have its own clock
+	file  logical.Column // the _file column; survives TRANSFORM so that each file can have its own clock
 }
 
 // withColumns returns a copy of f with its column IDs mapped by the given function.

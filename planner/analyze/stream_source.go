@@ -105,8 +105,8 @@ func (s *scope) hiddenColumn(name string) logical.Column {
 }
 
 // bindSourceKey applies the key and delete options of a source. Each row replaces the earlier row
-// with the same key, or removes it if the delete condition is true. The deleted argument names a
-// hidden column that also marks deletions, or is empty.
+// with the same key, or removes it if the delete condition is true. The "deleted" argument, if not
+// empty, names a hidden column that also marks deletions.
 func (a *Analyzer) bindSourceKey(t *boundTable, s *ast.Source, key []string, deleted string) {
 	o := cmp.Or(s.Options, &ast.Options{Span: s.Span})
 	deletes := findOption(o, "delete")

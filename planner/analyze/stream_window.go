@@ -89,13 +89,13 @@ func (a *Analyzer) noteTimeWindow(
 	case byArrival:
 		w.Step = d[1]
 	case t.flow.kind == sourceRows:
-		last := d[0] // a row's last window starts at a multiple of this duration
+		last := d[0] // the last window that contains a row starts at a multiple of this duration
 		if name == "hop" {
 			last = d[1]
 		}
 		at := math.windowedTime(&expr.Column{ID: logical.EventTimeID, Name: t.flow.time, T: types.TIMESTAMP})
 		w.LastEnd = expr.MustCall("+", floorToMultiple(expr.MustCall("epoch_us", at), last), expr.Constant(d[0]))
-		if last > d[0] { // a row between two windows is never late
+		if last > d[0] { // a row that falls in the gap between two windows is never late
 			inWindow := expr.MustCall("<", expr.MustCall("epoch_us", at), w.LastEnd)
 			w.LastEnd = expr.MustBuild(expr.NewCase([]expr.When{{If: inWindow, Then: w.LastEnd}},
 				expr.Constant(maxWindowMicros)))

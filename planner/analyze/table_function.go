@@ -81,7 +81,7 @@ func (a *Analyzer) bindRange(s *ast.Source) *boundTable {
 var rangeArgumentNames = [][]string{{"start", "from"}, {"stop", "end", "to"}, {"step", "by"}}
 
 // newRange binds the series of integers from the first argument to the second. The end is included
-// if the flag named last is set.
+// if the "last" flag is set.
 func (a *Analyzer) newRange(s *ast.Source, function, name string, last bool) *boundTable {
 	args := []int64{0, 0, 1}
 	given := s.Call.List

@@ -52,8 +52,8 @@ func (a *Analyzer) bindCreateTable(p *ast.Pipeline, into *ast.Into) Statement {
 }
 
 // existingSpelling returns the file that CREATE should write for n. If the store already has the
-// name in a different letter case, it returns that file, because a second file would shadow the
-// first for some queries but not others.
+// name in a different letter case, it returns the existing file. Creating a second file would
+// shadow the first for some queries but not others.
 func (a *Analyzer) existingSpelling(n *ast.Name, extension string) string {
 	wanted := n.Text + extension
 	if n.Quoted && a.hasDropped || a.written[wanted] {

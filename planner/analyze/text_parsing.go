@@ -6,9 +6,9 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// A textParsing returns the text of an expression that parses a string column as numbers or dates,
-// along with the expression's result type. The text argument is the column reference as written in
-// the query. The returned text is "" if there is no suitable expression.
+// A textParsing suggests an expression that parses a string column as numbers or dates. It takes
+// the column reference as written in the query, and returns the expression's text and result type.
+// The returned text is "" if there is no suitable expression.
 type textParsing func(text string) (string, types.Type)
 
 // parseTextHint returns a hint that suggests parsing a string column, if the function would accept

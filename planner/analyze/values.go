@@ -20,7 +20,7 @@ const maxRowsAsExprs = 16
 // types and another for the values, so that the expressions of packed rows are never all in memory.
 func (a *Analyzer) bindValues(t *boundTable, v *ast.Values) {
 	b := &exprBinder{a: a, table: t, scope: t.scope, where: "VALUES"}
-	// Reserve memory up front, so that a list that does not fit fails before it is bound.
+	// Reserve memory up front, so that an oversized list fails before any of it is bound.
 	prepaid := packedValueBytes(v)
 	a.reserve(prepaid)
 	unpacked, common, count, ok := b.bindValueTypes(v)

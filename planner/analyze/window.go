@@ -263,7 +263,8 @@ func windowItemKey(it logical.WindowItem) []expr.Expr {
 	return append(slices.Clip(it.Exprs()), expr.Constant(it.Frame.String()))
 }
 
-// makesInputOf reports whether the item or its window w reads the result of a function in b's node.
+// makesInputOf reports whether the item or its window reads the result of a function in the
+// builder's node.
 func (b *windowBuilder) makesInputOf(w *boundWindow, item logical.WindowItem) bool {
 	return slices.ContainsFunc(append(w.exprs(), item.Exprs()...), func(e expr.Expr) bool {
 		return slices.ContainsFunc(expr.Columns(e), func(id int) bool { return b.made[id] })
@@ -307,8 +308,8 @@ func (w *boundWindow) exprs() []expr.Expr {
 	return out
 }
 
-// window returns a window node with no input and with the given item as its only function. It adds
-// the columns that the node needs to p.added.
+// window returns a window node that has no input yet and whose only function is the given item. It
+// adds the columns that the node needs to p.added.
 func (p *columnMaker) window(w *boundWindow, item logical.WindowItem) *logical.Window {
 	out := &logical.Window{}
 	for _, e := range w.partition {

@@ -49,7 +49,7 @@ func (b *exprBinder) bindWindow(o *ast.Over) (*boundWindow, bool) {
 }
 
 // resolveWindow merges o with the named window from the WINDOW clause that it refers to, if any.
-// The argument named resolving lists the definitions that led to o, and is used to detect cycles.
+// The "resolving" argument lists the definitions that led to o, and is used to detect cycles.
 func (b *exprBinder) resolveWindow(o *ast.Over, resolving ...*ast.Over) (*ast.Over, bool) {
 	if o.Base == nil {
 		return o, true

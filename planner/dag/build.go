@@ -124,7 +124,8 @@ type columnIndex struct {
 	lookups int
 }
 
-// fewColumns is the number of columns, and of lookups, up to which a linear search is cheaper.
+// fewColumns is the threshold for building an index. A linear search is cheaper up to this many
+// columns or lookups.
 const fewColumns = 32
 
 func (s *stageOutput) position(id int) int {

@@ -22,7 +22,7 @@ func filterEarly(n *logical.Filter) logical.Node {
 		read[id] = true
 	}
 	before, after := &logical.Project{Input: p.Input}, &logical.Project{Items: slices.Clone(p.Items)}
-	sources, defers := map[int]expr.Expr{}, false // the expression of each column of the first projection
+	sources, defers := map[int]expr.Expr{}, false // sources maps each column of the first projection to its expression
 	for i, it := range p.Items {
 		if read[it.ID] {
 			before.Items, after.Items[i].Expr, sources[it.ID] = append(before.Items, it), it.Ref(), it.Expr
@@ -45,7 +45,7 @@ func filterEarly(n *logical.Filter) logical.Node {
 		case !needed[c.ID]:
 		case source == nil:
 			before.Items = append(before.Items, logical.Item{Column: c, Expr: c.Ref()})
-		case !expr.Equal(source, c.Ref()): // the projection gives the column's ID a new value
+		case !expr.Equal(source, c.Ref()): // the projection reuses the column's ID for a different value
 			return nil
 		}
 	}

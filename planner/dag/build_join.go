@@ -156,7 +156,7 @@ func (b *builder) computeColumns(s *stageOutput, exprs []expr.Expr) []int {
 // shuffling the probe side. A larger build side is partitioned, which also allows it to spill to
 // disk.
 func (b *builder) maxBroadcastRows() float64 {
-	// The perRow constant is ten times a typical row size, because estimates can be wrong.
+	// perRow is ten times a typical row size, to allow for wrong estimates.
 	const unknown, most, perRow = 1_000_000, 10_000_000, 1 << 10
 	if b.cfg.Memory <= 0 {
 		return unknown

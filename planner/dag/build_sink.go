@@ -80,9 +80,9 @@ func (b *builder) chooseSharing(
 	return "", false
 }
 
-// maxSplitsOfOneWriter limits the number of input splits for an output file whose parts correspond
-// to input splits. Each part covers at least five splits, and all blocks of a file must fit in one
-// Raft log entry, which holds about 30,000 blocks.
+// maxSplitsOfOneWriter limits the number of input splits when the parts of an output file
+// correspond to input splits. Each part covers at least five splits, and all blocks of a file must
+// fit in one Raft log entry, which holds about 30,000 blocks.
 const maxSplitsOfOneWriter = 100_000
 
 // splitCount returns the number of splits of text files that n reads.

@@ -12,8 +12,8 @@ import (
 const (
 	maxTasks   = 4096
 	maxStages  = 100_000
-	maxColumns = 1 << 21 // limit on the total over all operators, which can be quadratic in the graph's encoded size
-	maxPaths   = 1 << 22 // pairs of stages where one is upstream of the other
+	maxColumns = 1 << 21 // total over all operators, which can be quadratic in the graph's encoded size
+	maxPaths   = 1 << 22 // limit on pairs of stages in which one is upstream of the other
 )
 
 // Check verifies that the graph is well formed: all references are valid, every column has the type
@@ -40,7 +40,7 @@ func (g *Graph) CheckWidths() ([][]int, error) {
 // operator, in order.
 func (g *Graph) check(visit func(stage int, columns []types.Type)) error {
 	if len(g.Stages) == 0 || len(g.Stages) > maxStages {
-		return fmt.Errorf("a graph cannot have %d stages", len(g.Stages))
+		return fmt.Errorf("invalid number of stages in a graph: %d", len(g.Stages))
 	}
 	c := &graphChecker{g: g, visit: visit, arriving: map[int][]types.Type{}, edges: map[int]edgeEnd{}}
 	for i, st := range g.Stages {
@@ -79,7 +79,7 @@ type graphChecker struct {
 	joined   prefix.Buffer[types.Type]
 	g        *Graph
 	stage    *Stage         // stage of the operator being checked
-	inputs   [][]types.Type // column types of that operator's inputs
+	inputs   [][]types.Type // column types of the inputs of the operator being checked
 	visit    func(stage int, columns []types.Type)
 	edges    map[int]edgeEnd
 	arriving map[int][]types.Type
@@ -92,7 +92,7 @@ func (c *graphChecker) checkStage(i int, st *Stage) error {
 		return fmt.Errorf("unexpected ID %d", st.ID)
 	}
 	if st.Tasks < 1 || st.Tasks > maxTasks {
-		return fmt.Errorf("a stage cannot have %d tasks", st.Tasks)
+		return fmt.Errorf("invalid number of tasks in a stage: %d", st.Tasks)
 	}
 	if len(st.Ops) == 0 {
 		return fmt.Errorf("no operators")

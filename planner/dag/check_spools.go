@@ -11,7 +11,7 @@ import (
 // that stage.
 //
 // Such paths diverge at a stage with several outputs, and only an output without a spool can block
-// that stage. The check tracks only these stages, so the check takes linear time for most graphs.
+// that stage. Tracking only such stages keeps the check linear for most graphs.
 func (g *Graph) checkSpools() error {
 	arriving := map[int]upstream{} // keyed by edge ID
 	tracked := 0

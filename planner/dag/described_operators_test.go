@@ -58,7 +58,7 @@ func TestDescribedOperators(t *testing.T) {
 	}
 	for _, c := range []struct {
 		spec         dag.Spec
-		want, result string // the result field lists the operator's output columns
+		want, result string // result lists the operator's expected output columns
 	}{
 		{&dag.Filter{Cond: dag.Expr{Expr: expr.Constant(true)}}, "filter true", "n, s, #2"},
 		{&dag.Assert{Cond: dag.Expr{Expr: expr.Constant(true)}}, "assert true", "n, s, #2"},

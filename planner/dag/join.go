@@ -28,7 +28,8 @@ const (
 // Join joins its first input, the probe side, with its second input, the build side, which it reads
 // first and keeps in memory. Two rows match if their key columns are equal and they satisfy
 // Residual, an expression over the columns of both sides. NULL equals NULL for the keys marked in
-// NullSafe. The In field indicates that the first key comes from x IN (…), so the mark may be NULL.
+// NullSafe. The "In" field indicates that the first key comes from x IN (…), so the mark may be
+// NULL.
 type Join struct {
 	Kind       JoinKind     `json:"kind"`
 	Probe      []int        `json:"probe"`

@@ -80,8 +80,8 @@ func (r *JoinRange) chooseBounds(low, high []*JoinBound) {
 	}
 }
 
-// parseBound parses an inequality between the two sides. The result named low is true if the build
-// value must be the smaller one.
+// parseBound parses an inequality between the two sides. The boolean "low" result is true if the
+// build value must be the smaller one.
 func (s *Join) parseBound(e expr.Expr) (b *JoinBound, low bool) {
 	c, ok := e.(*expr.Call)
 	if !ok || len(c.Args) != 2 || expr.Volatile(e) {

@@ -31,7 +31,7 @@ type Match struct {
 }
 
 // A MatchTerm is a value that depends on the match. Column is the input column of a Value term. Agg
-// reads the input columns and one more STRING column, which is the variable of each row.
+// reads the input columns and an extra STRING column that holds each row's pattern variable.
 type MatchTerm struct {
 	rowpattern.Term
 	Column int  `json:"column,omitempty"`
@@ -44,18 +44,19 @@ const MatchProgressColumns = 3
 // MatchStream specifies that the end of the input is not the end of a partition. The operator then
 // stops at the first match attempt whose outcome a later row could change.
 type MatchStream struct {
-	// Progress lists the INT columns that hold the state of the search. They are NULL except in
-	// a partition's first kept row. There they hold the number of kept rows before the next
-	// attempt, the number of matches so far, and the number of kept rows up to the furthest end of
-	// a match.
+	// Progress lists the INT columns that hold the state of the search. They are NULL except in the
+	// first kept row of each partition. In that row they hold three values: the number of kept rows
+	// before the next attempt, the number of matches so far, and the number of kept rows up to the
+	// furthest end of a match.
 	Progress []int `json:"progress"`
 	// Bound is the earliest possible time of a later row, in microseconds since the Unix epoch.
 	Bound int64 `json:"bound"`
 	// Last is set in the last epoch of a stream, after which no rows follow.
 	Last bool `json:"last,omitempty"`
 	// Keep makes the operator output the rows that the next epoch needs, instead of the matches.
-	// Their columns are Passed, the new progress, and the TIMESTAMP after which WITHIN decides the
-	// pending attempt, which is NULL if only a new row can decide it.
+	// Those rows have the Passed columns, the new progress columns, and a TIMESTAMP. The TIMESTAMP
+	// is the time at which the pending attempt's WITHIN limit expires, or NULL if only a new row
+	// can decide the attempt.
 	Keep bool `json:"keep,omitempty"`
 }
 
@@ -85,7 +86,7 @@ func (s *Match) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
 		return nil, fmt.Errorf("position %d is not an INT column", *s.Position)
 	case (s.Time != nil) != (s.Search.Within > 0),
 		s.Time != nil && (checkPositions([]int{*s.Time}, len(in)) != nil || !in[*s.Time].HasClock()):
-		return nil, errors.New("a time limit requires a duration and a timestamp column")
+		return nil, errors.New("WITHIN requires a duration and a timestamp column")
 	case len(s.Conditions) != len(s.Search.Variables):
 		return nil, fmt.Errorf("got %d conditions for %d variables", len(s.Conditions), len(s.Search.Variables))
 	case s.Stream != nil && (len(s.Stream.Progress) != MatchProgressColumns ||
@@ -156,7 +157,8 @@ func (s *Match) checkTerm(t MatchTerm, in []types.Type) (types.Type, error) {
 	return types.NULL, fmt.Errorf("unknown kind %q", t.Kind)
 }
 
-// checkDefinition verifies that a condition uses only terms that are known during the search.
+// checkDefinition verifies that a condition uses only terms whose values are known during the
+// search.
 func (s *Match) checkDefinition(cond *Expr, terms []types.Type, classifier int) error {
 	if err := checkCondition(cond, terms); err != nil {
 		return err

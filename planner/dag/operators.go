@@ -164,8 +164,8 @@ func (s *Assert) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
 
 func (s *Assert) describe(inputNames) string { return "assert " + expr.String(s.Cond.Expr) }
 
-// Distinct keeps the first row for each key. If the Most field is set, it instead skips the first
-// Skip rows of each key and keeps up to Most of the following rows.
+// Distinct keeps the first row for each key. If the Most field is set, it instead acts as a per-key
+// OFFSET and LIMIT, given by the Skip and Most fields.
 type Distinct struct {
 	Keys []int `json:"keys"`
 	Most int64 `json:"most,omitempty"`

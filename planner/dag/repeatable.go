@@ -34,7 +34,7 @@ func (g *Graph) IsRepeatable() bool {
 }
 
 // mayChangeUnseen reports whether the file's content can change without a change in its version.
-// Some web servers provide only a modification time.
+// This can happen with web servers that provide only a modification time.
 func mayChangeUnseen(f InputFile) bool {
 	return registry.Lookup(f.Name).Versioned && !connect.IsExactVersion(f.Version)
 }

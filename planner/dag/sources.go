@@ -30,7 +30,8 @@ func (s *Range) describe(inputNames) string {
 
 func (s *Range) columnNames(inputNames) []string { return []string{"value"}[:min(1, s.Columns)] }
 
-// Values outputs either Rows rows without columns, or an empty relation with the given Types.
+// Values outputs either a number of rows without columns, given by the Rows field, or an empty
+// relation with the given Types.
 type Values struct {
 	Rows  int64        `json:"rows"`
 	Types []types.Type `json:"types,omitempty"`

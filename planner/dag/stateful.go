@@ -9,9 +9,9 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// StateFiles specifies where the Stateful operators of a graph keep their state. They read the
-// files in Runs. Each process writes its changes to a new file whose name starts with Prefix. If
-// EveryEpoch is set, it does so even if nothing has changed.
+// StateFiles specifies where the Stateful operators of a graph keep their state. The operators read
+// the files listed in Runs. Each process writes its changes to a new file whose name starts with
+// Prefix. If EveryEpoch is set, it does so even if nothing has changed.
 type StateFiles struct {
 	Runs       []string `json:"runs,omitempty"`
 	Prefix     string   `json:"prefix"`
@@ -35,26 +35,28 @@ const (
 	Recompute Rule = "recompute"
 	// Fold stores one row per key. Merge combines that row with the key's input rows into at most
 	// one new row, and Body converts a stored row to a result. If Closing is set, the first key is
-	// the end of a window. A result is then output only once, when its window closes, and Body
-	// must accept the rows of a key without Merge.
+	// the end of a window. A result is then output only once, when its window closes, and Body must
+	// also accept a key's rows that have not been through Merge.
 	Fold Rule = "fold"
 	// FirstRow stores only keys, and outputs the first row of each new key.
 	FirstRow Rule = "first row"
-	// NewBits is like one FirstRow for each bit of the first column, an integer that is never NULL.
-	// For each key, it outputs a row with the bits that no row of an earlier epoch had set.
+	// NewBits acts like a separate FirstRow for each bit of the first column, which is a non-NULL
+	// integer. For each key, it outputs a row with the bits that were not set in any row from an
+	// earlier epoch.
 	NewBits Rule = "new bits"
 	// Hold delays rows. Each row has a single key, and is stored until the value of Bound exceeds
 	// that key. The row is then output. If Retract is set, the row is instead output on arrival,
 	// and deleted once Bound exceeds its key.
 	Hold Rule = "hold"
-	// Release stores each row until its only key, an integer or a timestamp, is in the Closing
-	// range. It then outputs the row, or the sum of its changes. A row with a NULL key is output at
-	// once. The input must expire by its key. If Positive is set, negative sums are not output.
+	// Release holds rows back. Each row has a single integer or timestamp key, and is stored until
+	// that key is in the Closing range. Release then outputs the row, or the sum of its changes. A
+	// row with a NULL key is output immediately. The stored rows must expire by that key. If
+	// Positive is set, negative sums are not output.
 	Release Rule = "release"
-	// Carry runs Prepare over the stored and the new rows of each key that has new rows. From the
-	// result, Body computes rows to insert, and Merge the rows to store instead of the old ones. If
-	// Timer is set, a key is also processed when that column of a stored row is in the Closing
-	// range.
+	// Carry runs Prepare over the stored and new rows of each key that has new rows. Two bodies
+	// then read the result: Body computes the rows to output as insertions, and Merge computes the
+	// rows that replace the stored ones. If Timer is set, a key is also processed when the timer
+	// column of one of its stored rows is in the Closing range.
 	Carry Rule = "carry"
 	// DeltaJoin stores both inputs. Body computes the inner join. PerLeft and PerRight compute
 	// output that depends on all matches of a row, such as the unmatched rows of an outer join. Any
@@ -109,14 +111,14 @@ type Stateful struct {
 	Replay bool `json:"replay,omitempty"`
 }
 
-// A DirectJoin speeds up the DeltaJoin of two append-only inputs in a large epoch, for an inner
-// join. Body joins the new rows of both inputs as they arrive, with the input at index Build as its
-// build side. A row that expires in this epoch is then sorted only if it can match a stored row.
+// A DirectJoin speeds up an inner DeltaJoin of two append-only inputs in a large epoch. Body joins
+// the new rows of both inputs as they arrive, and the Build field is the index of its build side. A
+// row that expires in this epoch then has to be sorted only if it can match a stored row.
 type DirectJoin struct {
 	Body  Body `json:"body"`
 	Build int  `json:"build"`
-	// Earliest holds, for each input, the position of a column or -1. A row can match only those
-	// rows of the other input whose expiry is at least the value of that column.
+	// Earliest holds a column position for each input, or -1 if there is none. A row can match a
+	// row of the other input only if the other row's expiry is at least this column's value.
 	Earliest [2]int `json:"earliest"`
 }
 
@@ -153,8 +155,8 @@ type StateInput struct {
 }
 
 // Expiry removes the stored rows whose first sort key, an integer or a timestamp in ascending
-// order, is below a bound. Current applies to the rows that the epoch reads, and Later to those it
-// writes.
+// order, is below a bound. The Current bound applies to the rows that the epoch reads, and the
+// Later bound applies to the rows that it writes.
 type Expiry struct {
 	Current int64 `json:"current"`
 	Later   int64 `json:"later"`

@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// This file has the operators of continuous queries that keep no state.
+// This file defines the stateless operators of continuous queries.
 
 // ViewScan outputs the Chosen columns of the rows in a state. If Weighted is set, Runs hold
 // changes, and the output has an additional last column with their weights.

@@ -172,7 +172,7 @@ func isInvertible(call *expr.AggCall) bool {
 	return false
 }
 
-// sumChanges aggregates a changing stream whose aggregate calls are all invertible. If the total
+// sumChanges aggregates a changing stream whose aggregate calls are all invertible. If the "total"
 // flag is set, there is a single group, which exists even if it has no rows.
 func (c *converter) sumChanges(r relation, n *logical.Aggregate, s State, total bool) relation {
 	counted, results := logical.Aggregate{Keys: n.Keys}, passed(keyColumns(n))

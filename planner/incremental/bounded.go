@@ -10,7 +10,7 @@ import (
 // sources describes the leaves below a node.
 type sources struct {
 	streams bool
-	// outerRefs lists the shared streams from which the node reads only the outer values of a
+	// outerRefs lists the shared streams that the node reads only to get the outer values of a
 	// correlated subquery. See logical.SharedScan.
 	outerRefs []int
 	tables    []string

@@ -13,16 +13,16 @@ type carrier struct {
 	keeps string // describes the state for EXPLAIN
 	keys  []logical.Column
 
-	// prepare, if not nil, computes what the other two bodies have in common. Its input is the kept
-	// rows of a key together with the new ones, in the order of the relation.
+	// prepare, if not nil, computes the input that the output and keep bodies share. It receives a
+	// key's kept rows together with its new rows, in the relation's order.
 	prepare func(feed logical.Node) logical.Node
 	output  func(prepared logical.Node) logical.Node
 	// keep returns the rows to keep. They must have the columns of the feed.
 	keep func(prepared logical.Node) logical.Node
 
-	// timer, if not nil, is a column of the kept rows. A key is processed again, even without new
-	// rows, in the epoch in which that value enters the closing range. In the last epoch, all keys
-	// are processed. A NULL value sets no timer.
+	// timer, if not nil, is a column of the kept rows. When its value enters the closing range, the
+	// row's key is processed again, even without new rows. A NULL value sets no timer. In the last
+	// epoch, all keys are processed.
 	timer   *logical.Column
 	closing *logical.Closing
 }

@@ -16,8 +16,9 @@ type clock struct {
 	node  *logical.Clock
 	index int // position in Description.Clocks
 
-	// A row is late if it is late for all windows, or for any other operator. Each of those
-	// operators would otherwise drop rows that nothing reports.
+	// These conditions detect late rows. A row counts as late if it is late for all windows, or for
+	// at least one other operator. Otherwise those other operators would drop rows without
+	// reporting them.
 	lateForWindows, lateForOthers []expr.Expr
 }
 
@@ -97,8 +98,8 @@ func canClose(w *logical.TimeWindow, r relation) bool {
 		(w.Step > 0 || w.LastEnd != nil && len(r.clocks) > 0)
 }
 
-// closeWindows returns the windows that close in this epoch. It makes the clocks of r report the
-// rows whose windows have all closed.
+// closeWindows returns the windows that close in this epoch. It also makes the clocks of r report a
+// row as late if all of its windows have closed.
 func (c *converter) closeWindows(r relation, w *logical.TimeWindow) *logical.Closing {
 	if w.Step > 0 {
 		return c.closingByClock(w.Step)

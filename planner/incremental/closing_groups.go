@@ -9,8 +9,9 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// closingAggregate aggregates an append-only stream by a window, which is complete once its end is
-// in the closing range. It outputs each group once, unless the query asks for early results.
+// closingAggregate computes a windowed aggregate over an append-only stream. A window is complete
+// once its end is in the closing range. It outputs each group once, unless the query asks for early
+// results.
 func (c *converter) closingAggregate(
 	r relation, n *logical.Aggregate, w *logical.TimeWindow, closing *logical.Closing, s State, d demand,
 ) relation {
@@ -42,8 +43,8 @@ func (c *converter) closingAggregate(
 	return sortedPerEpoch(out, d.order)
 }
 
-// withoutClosedWindows removes the rows of a source whose window, which has the given end, closed
-// before this epoch. Other inputs have no such rows.
+// withoutClosedWindows removes the source rows whose window closed before this epoch, given the
+// window's end. Only rows that come directly from a source can belong to a closed window.
 func (c *converter) withoutClosedWindows(rows logical.Node, w *logical.TimeWindow, end expr.Expr) logical.Node {
 	if w.LastEnd == nil || c.epoch.LateBefore == NoWatermark {
 		return rows
@@ -51,7 +52,8 @@ func (c *converter) withoutClosedWindows(rows logical.Node, w *logical.TimeWindo
 	return &logical.Filter{Input: rows, Cond: atLeast(end, c.epoch.LateBefore+1)}
 }
 
-// windowMarks returns the marks of an aggregate whose windows close, given the marks of its keys.
+// windowMarks returns the column watermarks (marks) of an aggregate whose windows close, given the
+// marks of its keys.
 func windowMarks(w *logical.TimeWindow, keys []mark) (marks []mark) {
 	if w.Step > 0 {
 		return nil

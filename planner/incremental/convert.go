@@ -23,7 +23,8 @@ type converter struct {
 	converted          map[int]*sharedRelation // by ID of the original shared table
 	lookupCopies       map[int]int             // see lookupRows
 	sourcesOf          map[logical.Node]sources
-	alreadyConverted   map[logical.Node]relation // nodes whose relation had to be inspected in advance
+	// nodes that were converted early because their relation had to be inspected
+	alreadyConverted map[logical.Node]relation
 }
 
 // A demand describes how the consumers of a relation use it.
@@ -34,8 +35,8 @@ type demand struct {
 	updating bool
 	appends  bool // deletions cannot be passed on, so a followed table provides only its insertions
 	last     bool // only projections and sinks follow, so a LIMIT can end the query
-	// timeBound is the ID of a column of a subquery's outer values that a join compares with the
-	// time of another stream, or 0. Rows that are late or NULL in that column are not needed.
+	// timeBound is the ID of a column among a subquery's outer values, or 0. A join compares that
+	// column with the time of another stream, so rows in which it is late or NULL are not needed.
 	timeBound int
 	counted   bool // the consumer is an EVENT TIME clause, which counts the rows
 }
@@ -124,7 +125,7 @@ func (c *converter) perEpoch(r relation, n logical.Node) relation {
 }
 
 // inChunks returns a node that applies bounded operators to arbitrary chunks of the rows of r. The
-// relation that is passed to body represents one chunk.
+// relation that is passed to the body callback represents one chunk.
 func inChunks(r relation, what string, body func(chunk relation) logical.Node) logical.Node {
 	n := &logical.Chunked{Input: r.node, Feed: &logical.Feed{Out: r.stored()}, What: what}
 	n.Body = body(r.with(n.Feed))

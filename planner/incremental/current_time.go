@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// This file handles the expressions whose value depends on when they are evaluated. filter.go has
-// the conditions on now() that can be maintained without reading all rows again.
+// This file handles the expressions whose value depends on when they are evaluated. Conditions on
+// now() that can be maintained without rereading all rows are handled in filter.go.
 
 // usesClock reports whether e depends on the current time. proc_time() does not count, because it
 // is the time at which a row arrives.
@@ -39,8 +39,9 @@ func (c *converter) followsClock(r relation, d demand) bool {
 	return r.weight != nil || !c.epoch.Format1 && (r.updating || d.updating)
 }
 
-// repeatable returns r in a form over which the expressions of n can be evaluated. See the package
-// documentation.
+// repeatable prepares r for evaluating the expressions of n, which may be nondeterministic. It
+// converts r to a bounded relation if those expressions must be reevaluated for all rows in every
+// epoch. See the package documentation.
 func (c *converter) repeatable(r relation, n logical.Node, d demand) relation {
 	exprs := logical.Exprs(n)
 	switch {
@@ -50,7 +51,8 @@ func (c *converter) repeatable(r relation, n logical.Node, d demand) relation {
 	case slices.ContainsFunc(exprs, testsClock):
 		r = c.whole(r, "the condition on now() is evaluated for all rows in every epoch")
 	case slices.ContainsFunc(exprs, usesClock):
-		// Queries such as max(now()) BY host have always used now() for the time of arrival.
+		// For backward compatibility, now() means the arrival time in queries such as max(now()) BY
+		// host.
 		c.addNotice("outside a condition, now() returns each row's arrival time and is not updated later; " +
 			"write proc_time() to make that explicit")
 	}

@@ -27,7 +27,8 @@ type Description struct {
 	ViewSchema     types.Schema // the columns in that state
 	// BoundsOthers is set if operators other than time windows drop late rows.
 	BoundsOthers bool
-	// Expiry holds the bound below which rows have expired after this epoch, by ID of the state.
+	// Expiry maps each state's ID to its expiry bound. Rows below the bound have expired after this
+	// epoch.
 	Expiry map[int]int64
 	// Flushed lists the IDs of the states that are not valid after the last epoch.
 	Flushed []int
@@ -40,8 +41,8 @@ type Description struct {
 	// CopiesChangelog is set if the query keeps a copy of a table whose connector reports its
 	// changes.
 	CopiesChangelog bool `json:"-"`
-	// InsertionsOnly lists the changelogs that are read without a copy of their table, by path.
-	// Reading such a table again would duplicate rows.
+	// InsertionsOnly lists the paths of the changelogs that the query reads without keeping a copy
+	// of their table. Rereading such a table would duplicate rows.
 	InsertionsOnly []string
 	// CannotRebuild explains why the derived states cannot be rebuilt. It is "" if they can be.
 	CannotRebuild string
@@ -103,7 +104,7 @@ func (c *converter) newState(s State) int {
 	return len(c.info.States)
 }
 
-// MatchStates matches each state of a query with a saved state. For each element of states, it
+// MatchStates matches each state of a query with a saved state. For each state of the query, it
 // returns an index into the saved slice, or -1 for a derived state that must be rebuilt. If the
 // rebuild flag is set, all derived states are rebuilt. It returns an error if the query cannot
 // resume.
@@ -135,8 +136,8 @@ func MatchStates(saved, states []State, rebuild bool) (matches []int, err error)
 	return matches, nil
 }
 
-// MatchSomeStates is like MatchStates with rebuild set, but it lets the states without a match
-// start empty. It also returns a description of each state that is lost.
+// MatchSomeStates is like MatchStates with the rebuild flag set, but it lets unmatched states start
+// empty. It also returns a description of each state that is lost.
 func MatchSomeStates(saved, states []State) (matches []int, losses []string) {
 	matches, used := pairStates(saved, states, true)
 	for k, have := range saved {
@@ -152,8 +153,8 @@ func MatchSomeStates(saved, states []State) (matches []int, losses []string) {
 	return matches, losses
 }
 
-// pairStates pairs equal states. It returns the index in saved, or -1, for each element of states,
-// and which of the saved states were paired.
+// pairStates pairs each state of the query with an equal saved state. For each state of the query,
+// it returns the saved state's index, or -1. It also reports which saved states were paired.
 func pairStates(saved, states []State, rebuild bool) (matches []int, used []bool) {
 	used = make([]bool, len(saved))
 	for _, s := range states {
@@ -177,7 +178,7 @@ func stateDifference(saved, now State) error {
 		return fmt.Errorf("the checkpoint has %s with windows of %s, but the query has %s",
 			saved.What, orNone(saved.Window), orNone(now.Window))
 	case saved.Expires != now.Expires:
-		return fmt.Errorf("the rows of %s expire by %s in the checkpoint, but by %s in the query",
+		return fmt.Errorf("the rows of %s expire based on %s in the checkpoint, but based on %s in the query",
 			saved.What, orNone(saved.Expires), orNone(now.Expires))
 	case saved.Types != now.Types:
 		return fmt.Errorf("the checkpoint has %s with types %s, but the query has %s",

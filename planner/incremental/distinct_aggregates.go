@@ -44,7 +44,7 @@ func (c *converter) splitDistinct(r relation, n *logical.Aggregate) (relation, *
 		}
 		return part.project(items)
 	}
-	// this branch also creates the groups in which no call selects any row
+	// This branch also creates the groups in which no aggregate call selects any row.
 	parts := []relation{tagged(c.readAll(source), integer(1))}
 	for _, b := range distinctBranches(r, keyColumns(n), calls) {
 		part, on, bits := c.readAll(source), b.on, integer(b.bits[0])
@@ -100,8 +100,9 @@ func distinctBranches(r relation, keys []logical.Column, calls []*expr.AggCall) 
 	return branches
 }
 
-// distinctPerCall deduplicates an append-only stream for all calls of a branch at once. The mask
-// column of a result row has the bits of the calls for which the row's value is new.
+// distinctPerCall deduplicates an append-only stream for all calls of a branch at once. In each
+// result row, the mask column has a bit set for every call that has not seen the row's value
+// before.
 func (c *converter) distinctPerCall(r relation, b distinctBranch, mask logical.Column, s State) relation {
 	bits := integer(0)
 	for i, call := range b.calls {

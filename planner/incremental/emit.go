@@ -41,7 +41,7 @@ func (c *converter) hasWindows(n logical.Node) bool {
 }
 
 // convertWindowInput converts the input of a window. Early results apply only to the last window of
-// a query, because it needs final input to bound its state.
+// a query, because a window needs final input to bound its state.
 func (c *converter) convertWindowInput(n logical.Node, d demand) relation {
 	defer func(outer bool) { c.emitsEarly = outer }(c.emitsEarly)
 	c.emitsEarly = false

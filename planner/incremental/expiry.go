@@ -7,8 +7,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// expire makes the rows of an input's state expire when a bound passes their value of col, and
-// returns that input. It must be called directly after the state is registered.
+// expire makes the rows in an input's state expire once a bound passes their value in column col,
+// and returns that input. It must be called directly after the state is registered.
 func (c *converter) expire(in *logical.StateInput, col logical.Column, current, later int64) {
 	if len(in.Order) == 0 || in.Order[0].Column.ID != col.ID {
 		in.Order = slices.Concat([]logical.SortKey{{Column: col, NullsFirst: true}}, in.Order)
@@ -32,8 +32,8 @@ type keyExpiry struct {
 	of  expr.Expr
 }
 
-// expiringKeys checks whether keys expire. If mayDropLate is false, it relies only on a guaranteed
-// mark.
+// expiringKeys checks whether keys expire. If mayDropLate is false, it uses only a column watermark
+// that is guaranteed to hold.
 func (c *converter) expiringKeys(r relation, keys []logical.Column, mayDropLate bool) (relation, keyExpiry) {
 	col, m, ok := r.markedColumn(keys)
 	if !ok || !mayDropLate && !m.isGuaranteed() {
@@ -56,9 +56,9 @@ func (c *converter) warnOfGrowth(operator, remedy string) {
 	c.addNotice("the state of " + operator + " grows without bound; to bound it, " + remedy)
 }
 
-// release holds back each row of r until no more rows with the same or a lower value of col can
-// arrive. m must be the column's usable mark. If ordered is set, the result's order is that column
-// followed by the order of arrival.
+// release holds back each row of r until no more rows can arrive with an equal or lower value in
+// column col. m must be that column's usable mark. If the "ordered" flag is set, the result is
+// sorted by that column and then by arrival.
 func (c *converter) release(r relation, col logical.Column, m mark, ordered bool) relation {
 	isComplete := m.isGuaranteed() && r.isClosedBy([]logical.Column{col})
 	if r = c.enforce(r, m); ordered {

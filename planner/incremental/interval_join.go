@@ -11,12 +11,12 @@ import (
 // further matches. For ON s.ts BETWEEN o.ts AND o.ts + 5m, a row of o expires when the watermark of
 // s passes o.ts + 5m, and a row of s expires when the watermark of o passes s.ts.
 
-// A rowExpiry specifies that a row can match later rows of the other input only as long as its
-// value is at least the bound.
+// A rowExpiry describes when a join's stored row expires. The row can match future rows of the
+// other input only while the value expression is at least the bound expression.
 type rowExpiry struct {
 	value    expr.Expr
 	bound    expr.Expr // a function of the watermark, like mark.of
-	earliest expr.Expr // expression over the other input; a lower bound on the value of a matching row
+	earliest expr.Expr // lower bound on the value of a matching row, computed from the other input
 	other    mark      // the other input's watermark, on which the bound relies
 }
 
@@ -39,8 +39,8 @@ func expiryOf(n *logical.Join, sides [2]relation) (e joinExpiry) {
 			}
 		}
 	}
-	// A row whose earlier matches have expired looks unmatched. That is harmless only if the row is
-	// not output as unmatched until it expires itself; see releaseUnmatched.
+	// A row whose earlier matches have expired appears to be unmatched. That is harmless only if
+	// unmatched rows are held back until they expire; see releaseUnmatched.
 	switch n.Kind {
 	case logical.InnerJoin:
 		return e
@@ -94,8 +94,8 @@ func inequalities(n *logical.Join) (list []inequality) {
 	return list
 }
 
-// boundedColumn returns the ID of a column of one input that the join's residual condition bounds
-// from above, or 0.
+// boundedColumn returns the ID of a column of one input for which the join's residual condition
+// sets an upper bound. It returns 0 if there is no such column.
 func boundedColumn(n *logical.Join, input logical.Node) int {
 	for _, c := range inequalities(&logical.Join{Residual: n.Residual}) {
 		if col := monotonicInput(c.lower); col != nil && col.T.HasClock() && logical.HasColumn(input, col.ID) {
@@ -124,8 +124,8 @@ func (c *converter) enforceFor(e joinExpiry, sides [2]relation) [2]relation {
 	return sides
 }
 
-// marks returns the marks of the join's output. Each later output row has either a new or an
-// unexpired row of each input.
+// marks returns the column watermarks of the join's output. They hold because every future output
+// row is built from input rows that are either new or not yet expired.
 func (e joinExpiry) marks(n *logical.Join, sides [2]relation) (marks []mark) {
 	for i, x := range e {
 		if x == nil || outerSides(n)[1-i] { // the columns of this input can be NULL
@@ -162,7 +162,8 @@ func invert(value, bound expr.Expr) (argument, argumentBound expr.Expr) {
 }
 
 // releaseUnmatched makes the output r of an outer join append-only, by holding back each unmatched
-// row until it expires. due holds the columns with the expiry of unmatched rows.
+// row until it expires. The "due" argument holds the columns that contain the expiry times of
+// unmatched rows.
 //
 // The join can emit more than one deletion for an unmatched row, because it forgets matches that
 // have expired. Each row therefore keeps all stored columns of its input, so that an extra deletion
@@ -180,8 +181,9 @@ func (c *converter) releaseUnmatched(r relation, e joinExpiry, due [2]*logical.C
 	return r
 }
 
-// directJoin returns the ways to compute an inner join without the stateful node's sorting. outCols
-// and weight are the columns of that node.
+// directJoin returns the plans that compute an inner join without the stateful node's sorting, one
+// for each choice of build side. The outCols and weight arguments are the columns of the stateful
+// node.
 func (e joinExpiry) directJoin(
 	n *logical.Join, sides [2]*joinSide, outCols []logical.Column, weight logical.Column,
 ) *logical.DirectJoin {

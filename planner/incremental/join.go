@@ -52,8 +52,8 @@ func (c *converter) isOuterValues(n logical.Node) bool {
 	return !s.streams && len(s.outerRefs) > 0
 }
 
-// grows reports whether the result of a join only grows, meaning that new input rows never remove
-// rows from it.
+// grows reports whether the result of a join is append-only, meaning that new input rows never
+// remove rows from it.
 func grows(n *logical.Join) bool { return n.Kind == logical.InnerJoin || n.Kind == logical.SemiJoin }
 
 func keyExprs(n *logical.Join) (exprs []expr.Expr) {

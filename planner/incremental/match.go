@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// convertMatch converts MATCH_RECOGNIZE. The result is append-only if a watermark shows that no row
-// can still arrive before the rows that have been searched. Otherwise a partition is searched again
+// convertMatch converts MATCH_RECOGNIZE. The result is append-only if a watermark guarantees that
+// no future row sorts before the rows already searched. Otherwise a partition is searched again
 // whenever it changes.
 func (c *converter) convertMatch(n *logical.Match) relation {
 	below := demand{order: true, updating: true}
@@ -50,7 +50,8 @@ func (c *converter) convertMatch(n *logical.Match) relation {
 // matchPerEpoch searches partitions whose rows all arrive in the same epoch.
 func (c *converter) matchPerEpoch(r relation, n *logical.Match) relation {
 	r = c.perEpoch(r, n)
-	// A clock cannot drop late rows from the output, because they have affected other matches.
+	// Keep only the guaranteed marks. Late rows cannot be dropped from the output, because they
+	// have already affected other matches.
 	r.marks = slices.DeleteFunc(slices.Clone(r.marks), func(m mark) bool { return !m.isGuaranteed() })
 	return r
 }
@@ -98,8 +99,9 @@ func (c *converter) matchByTime(r relation, n *logical.Match, m mark) relation {
 }
 
 // marksOfMatches returns the marks of the output columns that hold the time of a row of the match,
-// such as MATCH_ROWTIME(). m is the mark of the input. With WITHIN, an attempt that is still
-// undecided started at most that long before the bound, unless it waits for NEXT or for $.
+// such as MATCH_ROWTIME(). m is the mark of the input. With WITHIN, an undecided match attempt
+// started at most the WITHIN duration before the bound, unless it is waiting to evaluate NEXT or
+// the $ anchor.
 func marksOfMatches(n *logical.Match, m mark) (marks []mark) {
 	search, time := &n.Search, n.Order[0].Column
 	if n.Time == nil || search.Within > math.MaxInt64/1000 || search.Program.Has(rowpattern.AtEnd) ||

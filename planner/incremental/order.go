@@ -27,8 +27,8 @@ func (c *converter) inArrivalOrder(r relation) relation {
 	return r
 }
 
-// sortedPerEpoch sorts the rows of each epoch by the order of r, which then becomes their order of
-// arrival.
+// sortedPerEpoch sorts the rows within each epoch by the sort keys of r. The sorted order then
+// becomes their arrival order.
 func sortedPerEpoch(r relation, wanted bool) relation {
 	if wanted && len(r.order) > 0 {
 		r.node = &logical.Sort{Input: r.node, Keys: r.order}
@@ -109,7 +109,7 @@ type firstRows struct {
 }
 
 func (c *converter) firstRows(r relation, d demand, f firstRows) relation {
-	// In arrival order, a row that is among the first rows of its key can never be displaced.
+	// If rows are in arrival order, a later row can never displace one of a key's first rows.
 	appendOnly := r.weight == nil && r.order == nil
 	r, expiry := c.expiringKeys(r, f.keys, true)
 	in := c.inArrivalOrder(r)

@@ -9,7 +9,8 @@ import (
 )
 
 // windowByTime converts window functions whose results become final as the watermark advances. ok
-// is false if they do not. cond is as for convertWindow.
+// is false if their results do not become final. The cond argument has the same meaning as in
+// convertWindow.
 func (c *converter) windowByTime(r relation, n *logical.Window, d demand, cond expr.Expr) (_ relation, ok bool) {
 	if col, m, ok := r.markedColumn(n.Partition); ok {
 		ordered := d.order || dependsOnTies(n)
@@ -41,8 +42,9 @@ func (c *converter) windowByTime(r relation, n *logical.Window, d demand, cond e
 	return sortedPerEpoch(out, d.order), true
 }
 
-// withoutOutranked drops the rows that fail cond even among a few rows of their own epoch, if cond
-// selects the best rows of each partition.
+// withoutOutranked is an early filter for the case where cond selects the best rows of each
+// partition. It ranks each chunk of an epoch separately, and drops the rows that already fail cond
+// within their chunk.
 func withoutOutranked(r relation, n *logical.Window, cond expr.Expr) relation {
 	best := bestRowsCondition(n, cond)
 	if best == nil {
@@ -76,8 +78,9 @@ func withoutOutrankedGroups(r relation, n *logical.Window, cond expr.Expr) relat
 	return r.with(best)
 }
 
-// bestRowsCondition returns a part of cond that keeps the rows with the lowest ranks or with the
-// extreme value of a column, or nil. The results of n for those rows do not depend on the others.
+// bestRowsCondition returns the part of cond that keeps only the best rows: those with the lowest
+// ranks, or with the minimum or maximum of a column. It returns nil if there is no such part. The
+// window results for the best rows do not depend on the other rows.
 func bestRowsCondition(n *logical.Window, cond expr.Expr) expr.Expr {
 	if limit, ties := rankLimit(n, cond); limit > 0 {
 		fn := map[bool]string{false: "row_number", true: "rank"}[ties]
@@ -138,7 +141,7 @@ func lagOffset(it logical.WindowItem) int64 {
 	return -1
 }
 
-// A runningWindow computes window functions that look only backward. It keeps the end of each
+// A runningWindow computes window functions that look only backward. It keeps the last rows of each
 // partition, as far back as the frames reach. For a frame that starts at UNBOUNDED PRECEDING, each
 // kept row also has the totals of all rows before it.
 type runningWindow struct {
@@ -147,12 +150,12 @@ type runningWindow struct {
 
 	keepsAll bool      // a function needs all earlier rows
 	rows     int64     // number of rows to keep
-	reach    expr.Expr // bound for the first sort key of the rows to keep, or nil
+	reach    expr.Expr // lower bound on the first sort key of the rows to keep, or nil
 
 	arguments []logical.Item       // columns that the totals need
 	items     []logical.WindowItem // the window functions to compute
-	results   []logical.Item       // the results, in terms of the items
-	totals    []logical.Item       // the totals to store, in terms of the items
+	results   []logical.Item       // the results, as expressions over the items field
+	totals    []logical.Item       // the totals to store, as expressions over the items field
 }
 
 func (c *converter) newRunningWindow(r relation, n *logical.Window) *runningWindow {
@@ -207,8 +210,9 @@ func (w *runningWindow) add(it logical.WindowItem) expr.Expr {
 	return it.Ref()
 }
 
-// running returns the result of a function over all earlier rows, or nil if that cannot be computed
-// from totals. partial is its result over only the kept and the new rows.
+// running returns an expression for a window function's result over all earlier rows, or nil if
+// that result cannot be computed from stored totals. The "partial" argument is the function's
+// result over only the kept and new rows.
 func (w *runningWindow) running(it logical.WindowItem, partial expr.Expr) expr.Expr {
 	fn, args, filter := it.Fn, it.Args, expr.Expr(nil)
 	if call := it.Agg; call != nil {
@@ -240,7 +244,7 @@ func (w *runningWindow) running(it logical.WindowItem, partial expr.Expr) expr.E
 				total("count", addTotals, args[0]))
 		}
 	case "first", "first_value", "last", "last_value":
-		// The struct distinguishes a NULL value from the absence of rows.
+		// Wrap the value in a struct, to distinguish a NULL value from the absence of rows.
 		value, combine := expr.MustBuild(expr.NewStruct([]string{"value"}, args)), earlierOf
 		if fn = "first"; it.Fn == "last_value" || it.Agg != nil && it.Agg.Fn == "last" {
 			fn, combine = "last", laterOf
@@ -332,7 +336,7 @@ func (w *runningWindow) node(r relation, m mark) *logical.Stateful {
 	return node
 }
 
-// keptRows returns the condition for the rows to keep, and describes them.
+// keptRows returns the condition that selects the rows to keep, and a description of those rows.
 func (w *runningWindow) keptRows() (cond expr.Expr, text string) {
 	if w.keepsAll {
 		return expr.Constant(true), "all rows"
@@ -355,7 +359,7 @@ func (w *runningWindow) keptRows() (cond expr.Expr, text string) {
 	return &expr.Logic{Or: true, Args: []expr.Expr{cond, expr.MustCall("is_null", following)}}, text
 }
 
-// keptColumns returns the columns of a kept row. Those that no function reads are NULL.
+// keptColumns returns the columns of a kept row. Columns that no window function reads are NULL.
 func (w *runningWindow) keptColumns(r relation) []logical.Item {
 	needed := slices.Clone(w.of.Partition)
 	for _, k := range r.order {

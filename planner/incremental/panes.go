@@ -8,9 +8,9 @@ import (
 )
 
 // aggregatePanes computes the partial states of n over overlapping windows, without copying each
-// row into all of its windows. It first aggregates the rows that have the same windows, called a
-// pane, and then copies the pane's states. The result has the columns of p. It is nil unless input
-// assigns rows to hop or cumulate windows.
+// row into all of its windows. A pane is a set of rows that belong to the same windows. Each pane
+// is aggregated first, and its states are then copied into its windows. The result has the columns
+// of p. It is nil unless the input node assigns rows to hop or cumulate windows.
 func (c *converter) aggregatePanes(input logical.Node, n *logical.Aggregate, p *logical.AggregatePhase) logical.Node {
 	project, ok := input.(*logical.Project)
 	if !ok || !n.HasMergeableStates() || len(c.epoch.Imports) > 0 {
@@ -34,7 +34,7 @@ func (c *converter) aggregatePanes(input logical.Node, n *logical.Aggregate, p *
 	}
 	first, last, step := series.Args[0], series.Args[1], series.Args[2]
 	from := logical.Item{Column: c.newColumn("first window", first.Type()), Expr: first}
-	// Rounding the end of the series gives it the same value for all rows of a pane.
+	// Round down the end of the series, so that it is the same for all rows of a pane.
 	to := logical.Item{
 		Column: c.newColumn("last window", last.Type()),
 		Expr:   expr.MustCall("-", last, expr.MustCall("%", expr.MustCall("-", last, first), step)),
@@ -55,7 +55,8 @@ func (c *converter) aggregatePanes(input logical.Node, n *logical.Aggregate, p *
 	return &logical.Project{Input: copies, Items: append(items, passed(p.States)...)}
 }
 
-// inlined returns an expression over the output of a projection as one over its input.
+// inlined rewrites an expression over a projection's output as an equivalent expression over the
+// projection's input.
 func inlined(e expr.Expr, p *logical.Project) expr.Expr {
 	return expr.Rewrite(e, func(x expr.Expr) expr.Expr {
 		if col, ok := x.(*expr.Column); ok {

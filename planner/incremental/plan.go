@@ -92,13 +92,13 @@ type Epoch struct {
 	Options
 	Number int64 // increases with each epoch
 
-	// Time is the value of now(), and Watermark closes event-time windows. The fields that start
-	// with Previous hold the values from the previous epoch. Watermarks are in microseconds since
-	// the Unix epoch.
+	// Time is the value of now(), and Watermark closes event-time windows. The fields whose names
+	// start with "Previous" hold the values from the previous epoch. Watermarks are in microseconds
+	// since the Unix epoch.
 	Time, PreviousTime           time.Time
 	Watermark, PreviousWatermark int64
 	// LateBefore is the watermark that decides which of the epoch's own rows are late. It is less
-	// than Watermark if that already takes those rows into account.
+	// than Watermark if Watermark has already been advanced by those rows.
 	LateBefore int64
 
 	First   bool  // no output has been written yet

@@ -10,9 +10,9 @@ import (
 	"github.com/rainsql/rainsql/planner/optimize"
 )
 
-// Preview returns a query for the statistics that an event-time clock will record in an epoch (see
-// logical.ClockSchema). It reads only the columns that the event time depends on. The result is nil
-// if the source has no new rows, or if reading it twice could give different rows.
+// Preview returns a query that computes the statistics that an event-time clock will record in an
+// epoch (see logical.ClockSchema). It reads only the columns that the event time depends on. The
+// result is nil if the source has no new rows, or if reading it twice could give different rows.
 func (p *Plan) Preview(ctx context.Context, k Clock, inputs Inputs, now time.Time) *logical.Sink {
 	if k.source == nil || !isRepeatableSource(k.source.Input) {
 		return nil
@@ -45,7 +45,7 @@ func isRepeatableSource(n logical.Node) bool {
 		return false
 	}
 	switch n := n.(type) {
-	case *logical.Scan: // which rows are skipped as invalid depends on the columns that are read
+	case *logical.Scan: // the rows that a scan skips as invalid depend on which columns it reads
 		return n.Follow && n.Options.OnError == ""
 	case *logical.Filter, *logical.Project, *logical.Extend:
 		return isRepeatableSource(n.Inputs()[0])

@@ -140,7 +140,7 @@ var unorderedQueries = []string{
 	"FROM odd EXTEND rank() OVER (PARTITION BY j ORDER BY f) AS n FILTER n <= 2",
 	"FROM odd SORT id DISTINCT ON (f, i)",
 	"SELECT l, r FROM odd EXCEPT ALL SELECT l, r FROM odd WHERE id % 3 = 0",
-	// A large value leaves no rounding error behind when it is deleted.
+	// Deleting a large value must leave no rounding error behind.
 	"FROM odd FILTER id < 2 AGGREGATE sum(big) AS t",
 
 	// queries that use the clock or volatile functions

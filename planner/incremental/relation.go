@@ -18,11 +18,11 @@ type relation struct {
 
 	stream   bool
 	weight   *logical.Column   // nil unless the relation is a changing stream
-	updating bool              // users see the relation as a table, even if it only grows
+	updating bool              // users see the relation as a table, even if it is append-only
 	order    []logical.SortKey // order of a stream's rows, if it is not their order of arrival
 
 	timeline
-	origin int  // ID of the shared table from whose current-epoch rows the relation derives, or 0
+	origin int  // ID of the shared table whose current-epoch rows this relation derives from, or 0
 	asof   bool // the relation is the merged input of an ASOF JOIN with a bounded table
 
 	// The remaining fields apply to bounded relations.
@@ -37,9 +37,9 @@ type relation struct {
 type timeline struct {
 	event     int      // ID of the event time column, or 0
 	clocks    []*clock // the clocks whose watermark applies to the event time column
-	closed    []int    // IDs of columns in which all rows with the same value arrive in the same epoch
+	closed    []int    // IDs of the columns for which rows with equal values all arrive in the same epoch
 	marks     []mark   // the watermarks of the columns
-	uncounted bool     // the source has not counted its rows
+	uncounted bool     // the rows were not counted at the source
 	counted   bool     // the rows that pass the filters have been counted
 	counters  []*clock // the clocks that counted those rows
 }
@@ -174,7 +174,7 @@ func (c *converter) compute(r relation, exprs []expr.Expr) (relation, []logical.
 }
 
 // output returns the relation for a stateful node whose inputs have already been set. If the
-// changes flag is false, the node only ever inserts rows.
+// "changes" flag is false, the node only ever inserts rows.
 func (c *converter) output(n *logical.Stateful, changes bool) relation {
 	n.Weight = c.newWeight()
 	r := relation{node: n, cols: n.Out, stream: true, updating: changes, timeline: derived}

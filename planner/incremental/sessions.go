@@ -9,9 +9,10 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// closingSessions converts an aggregate over session windows. Each epoch aggregates the sessions in
-// chunks of its own rows, and merges them with the open sessions that they overlap. ok is false if
-// the sessions cannot close, and the caller must then convert the aggregate like any other.
+// closingSessions converts an aggregate over session windows. Each epoch builds sessions from
+// chunks of its own rows, and merges those sessions with any open sessions that they overlap. ok is
+// false if the sessions cannot close, and the caller must then convert the aggregate like any
+// other.
 func (c *converter) closingSessions(n *logical.Aggregate, d demand) (_ relation, ok bool) {
 	steps := sessionSteps(n)
 	if steps == nil {
@@ -78,10 +79,10 @@ func (c *converter) closingSessions(n *logical.Aggregate, d demand) (_ relation,
 	return sortedPerEpoch(out, d.order), true
 }
 
-// sessionSlots computes parts of sessions without sorting the rows. It divides time into slots as
-// long as the gap. The rows of a key within one slot belong to the same session, so a hash
-// aggregate can combine them. The result has the columns of p. It is nil if an aggregate needs the
-// order of the rows or the bounds of their session.
+// sessionSlots computes partial sessions without sorting the rows. It divides time into slots whose
+// length is the session gap. The rows of a key within one slot belong to the same session, so a
+// hash aggregate can combine them. The result has the columns of p. It is nil if an aggregate needs
+// the order of the rows or the bounds of their session.
 func (c *converter) sessionSlots(
 	r relation, n *logical.Aggregate, steps []logical.Node, p *logical.AggregatePhase,
 ) logical.Node {
@@ -106,7 +107,8 @@ func (c *converter) sessionSlots(
 	}
 	time, session := steps[0].(*logical.Window).Order[0].Column, n.Stream.Session
 	micros := expr.MustCall("epoch_us", time.Ref())
-	// The remainder has the sign of the time, so the sign must separate the two slots around zero.
+	// The % operator truncates toward zero, so the slots on both sides of zero get the same number.
+	// A second key, the sign, separates them.
 	slot := &logical.Aggregate{Aggs: slices.Clone(n.Aggs), Keys: []logical.Item{
 		{
 			Column: c.newColumn("slot", types.INT),
@@ -177,7 +179,8 @@ func withOrder(n *logical.Aggregate, order []logical.SortKey) *logical.Aggregate
 	return &out
 }
 
-// mergeOverlapping gives the same start and end to the sessions of a key that overlap or touch.
+// mergeOverlapping merges a key's sessions that overlap or touch, by giving them the same start and
+// end.
 func (c *converter) mergeOverlapping(
 	sessions logical.Node, keys []logical.Column, start, end logical.Column,
 ) logical.Node {

@@ -11,7 +11,7 @@ type sharedRelation struct {
 	relation
 	id         int
 	name       string
-	emitsEarly bool // the value of converter.emitsEarly for its readers
+	emitsEarly bool // the value of converter.emitsEarly for this relation's readers
 	concurrent bool // see logical.SharedScan
 }
 
@@ -81,8 +81,8 @@ func (c *converter) convertSharedScan(n *logical.SharedScan, d demand) relation 
 }
 
 // isLookupFor reports whether n is a decorrelated subquery over bounded tables whose outer rows are
-// the append-only stream r. Such a subquery is a lookup. It needs no state, because each epoch can
-// evaluate it for just the outer values of that epoch's rows.
+// the append-only stream r. Such a subquery is called a lookup. It needs no state, because each
+// epoch can evaluate it for just the outer values of that epoch's rows.
 func (c *converter) isLookupFor(n logical.Node, r relation) bool {
 	s := c.sources(n)
 	return !s.streams && len(s.outerRefs) == 1 && s.outerRefs[0] == r.origin && r.stream && r.weight == nil

@@ -73,7 +73,7 @@ func (c *converter) insertedRows(r relation) logical.Node {
 	if r.weight == nil {
 		return sortedPerEpoch(r, true).node
 	}
-	// A row that only moves within the result is not new.
+	// A row that only changes position within the result does not count as new.
 	order := r.order
 	if slices.ContainsFunc(order, func(k logical.SortKey) bool { return !hasColumn(r.cols, k.Column) }) {
 		order = nil
@@ -96,7 +96,7 @@ func (c *converter) write(out *logical.Sink, r relation, t logical.Target) {
 	case !r.updating:
 		out.Input, out.Target = r.node, c.addTarget(t, false, "append")
 	case r.stream && r.weight == nil && r.order == nil && t.Options.CanBeWrittenInPieces() &&
-		!t.NeedsOutbox() && !onlyAppends(&t): // the result only grows
+		!t.NeedsOutbox() && !onlyAppends(&t): // the result is append-only
 		out.Input, out.Target = r.node, c.addTarget(t, true, "append")
 	default:
 		mode := t.Options.Mode

@@ -19,16 +19,16 @@ import (
 // operator relies on the mark (see enforce), so a query that has no such operator keeps all rows.
 type mark struct {
 	id int       // ID of the column
-	of expr.Expr // the bound; its only column is watermarkRef
+	of expr.Expr // the bound, as an expression over watermarkRef
 
 	// clocks holds the clocks that must drop late rows. It is empty if the bound is guaranteed, in
 	// which case the column is also never NULL.
 	clocks []*clock
-	// exact is set if the column equals the "of" expression applied to the row's event time. Only
-	// then can a clock determine which rows violate the bound.
+	// exact is set if applying the bound expression (the "of" field) to a row's event time yields
+	// the column's value. Only then can a clock determine which rows violate the bound.
 	exact bool
-	// lineage identifies the values that the column is a function of. It ends with the column's
-	// own.
+	// lineage lists the IDs of the columns that this column is derived from, followed by the
+	// column's own ID.
 	lineage []int
 }
 
@@ -38,8 +38,8 @@ func guaranteedMark(id int, of expr.Expr) mark { return mark{id: id, of: of, lin
 
 func (m mark) isGuaranteed() bool { return len(m.clocks) == 0 }
 
-// withDependents returns the marks of the columns that are functions of m's column, as guaranteed
-// marks. The result includes m.
+// withDependents returns m and the marks of all columns that are derived from m's column, each
+// converted to a guaranteed mark.
 func (m mark) withDependents(marks []mark) (out []mark) {
 	for _, other := range marks {
 		if slices.Contains(other.lineage, m.lineage[len(m.lineage)-1]) {
@@ -60,7 +60,8 @@ func replaceColumn(e, with expr.Expr) expr.Expr {
 	})
 }
 
-// markBelow returns the mark of the column that e is a nondecreasing function of.
+// markBelow returns the mark of e's input column, provided that e is a nondecreasing function of
+// that column.
 func (t timeline) markBelow(e expr.Expr) (mark, bool) {
 	if col := monotonicInput(e); col != nil {
 		if at := slices.IndexFunc(t.marks, func(m mark) bool { return m.id == col.ID }); at >= 0 {
@@ -102,7 +103,8 @@ func (t timeline) marksAfterUnnest(n *logical.Unnest) []mark {
 	return append(marks, t.marks...)
 }
 
-// monotonicInput returns the column that e is a nondecreasing function of, or nil.
+// monotonicInput returns the column that e reads if e is a nondecreasing function of that column,
+// and nil otherwise.
 func monotonicInput(e expr.Expr) *expr.Column {
 	if t := e.Type(); !t.HasClock() && !t.Equal(types.INT) {
 		return nil
@@ -122,8 +124,9 @@ func monotonicInput(e expr.Expr) *expr.Column {
 	return nil
 }
 
-// monotonicArgument returns the argument that a call is a nondecreasing function of, or nil. Adding
-// months, or days in a time zone, does not preserve the order of timestamps.
+// monotonicArgument returns the argument in which a call is nondecreasing, or nil if there is none.
+// Adding months to a timestamp does not preserve order, and neither does adding days in a time
+// zone.
 func monotonicArgument(call *expr.Call) expr.Expr {
 	args := call.Args
 	switch {
@@ -181,8 +184,8 @@ func isRemainderOf(e, x expr.Expr) bool {
 	return expr.Equal(call.Args[0], expr.MustCall("+", expr.MustCall("%", x, d), d))
 }
 
-// usableMark returns the mark of the column that e is a nondecreasing function of, if an operator
-// can rely on it.
+// usableMark returns the mark of e's input column, provided that e is a nondecreasing function of
+// that column and an operator can rely on the mark.
 func (r *relation) usableMark(e expr.Expr) (mark, bool) {
 	m, ok := r.markBelow(e)
 	return m, ok && r.stream && r.weight == nil && r.order == nil && (m.exact || m.isGuaranteed())
@@ -199,7 +202,8 @@ func (r *relation) markedColumn(cols []logical.Column) (col logical.Column, m ma
 	return col, m, ok
 }
 
-// enforce guarantees a usable mark of r by dropping the rows that are late or have no event time.
+// enforce turns a usable mark of r into a guaranteed one, by dropping the rows that are late or
+// have no event time.
 func (c *converter) enforce(r relation, m mark) relation {
 	if m.isGuaranteed() {
 		return r
@@ -258,7 +262,8 @@ func atLeast(e expr.Expr, bound int64) expr.Expr {
 	return expr.MustCall(">=", e, integer(bound))
 }
 
-// isOpen returns the condition that e is beyond the values that become final in this epoch.
+// isOpen returns a condition that is true if e is greater than all values that become final in this
+// epoch.
 func isOpen(e expr.Expr, closing *logical.Closing) expr.Expr {
 	switch closing.Until {
 	case math.MaxInt64:

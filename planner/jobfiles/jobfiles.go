@@ -208,7 +208,8 @@ func (r *fileCollector) verb(v ast.Verb, now rowFlow) rowFlow {
 	return now
 }
 
-// hasTimeIn reports whether an expression, which may be nil, refers to a column with a watermark.
+// hasTimeIn reports whether an expression refers to a column with a watermark. The expression may
+// be nil.
 func (now rowFlow) hasTimeIn(e ast.Expr) (found bool) {
 	if e == nil {
 		return false

@@ -10,15 +10,16 @@ const (
 	Final   Phase = "final"   // from states to results
 )
 
-// AggregatePhase computes one phase of the aggregate in its Of field. That aggregate's own input is
-// ignored. States lists the columns that hold the states of all the aggregate calls, in order.
+// AggregatePhase computes one phase of the aggregate given by its "Of" field. That aggregate's own
+// input is ignored. States lists the columns that hold the states of all the aggregate calls, in
+// order.
 type AggregatePhase struct {
 	Input  Node
 	Phase  Phase
 	Of     *Aggregate
 	States []Column
-	// Parallel lets several tasks merge states, each for a share of the keys. Grouped indicates
-	// that the input has one row per group, so that it needs no exchange.
+	// Parallel lets several tasks merge states, each handling a subset of the keys. Grouped
+	// indicates that the input has one row per group, so that it needs no exchange.
 	Parallel, Grouped bool
 }
 

@@ -3,8 +3,8 @@ package logical
 import "fmt"
 
 // Distinct keeps one row for each combination of values in the On columns. If Ordered is set, it
-// keeps the first such row. If the Most field is also set, it skips Skip rows per combination and
-// keeps up to Most of the following rows.
+// keeps the first such row. If the Most field is also set, the Skip and Most fields act as an
+// OFFSET and a LIMIT for each combination.
 type Distinct struct {
 	Input      Node
 	On         []Column

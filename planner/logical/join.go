@@ -40,8 +40,8 @@ type Join struct {
 	Left, Right Node
 	Keys        []JoinKey
 	Residual    expr.Expr // additional condition over both sides; may be nil
-	Mark        *Column   // MarkJoin only
-	In          bool      // MarkJoin only
+	Mark        *Column   // the mark column; set only for a MarkJoin
+	In          bool      // for a MarkJoin, the first key comes from x IN (…)
 	Out         []Column  // subset of columns to output; nil means all
 	Ordered     bool      // preserve the order of the left side, as subqueries require
 }

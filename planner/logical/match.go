@@ -8,8 +8,9 @@ import (
 	"github.com/rainsql/rainsql/planner/dag/rowpattern"
 )
 
-// Match finds sequences of rows that match a pattern in each partition. Its columns are Passed
-// followed by the measures. The order of the partitions in the output is unspecified.
+// Match finds sequences of rows that match a pattern in each partition. It outputs the columns
+// listed in Passed, followed by the measures. The order of the partitions in the output is
+// unspecified.
 type Match struct {
 	Input     Node
 	Partition []Column
@@ -22,13 +23,15 @@ type Match struct {
 	Conditions []expr.Expr
 	Measures   []Item
 	Passed     []Column
-	// Classifier represents the variable of each row in the arguments of an aggregate.
+	// Classifier is the column through which an aggregate's arguments read each row's pattern
+	// variable.
 	Classifier Column
 
 	Stream *MatchStream // set only in the plan of an epoch
 }
 
-// A MatchTerm is a value that depends on the match, and the column by which expressions read it.
+// A MatchTerm is a value that depends on the match, together with the column through which
+// expressions read that value.
 type MatchTerm struct {
 	Column
 	Term rowpattern.Term

@@ -87,8 +87,8 @@ func (s *Sizes) estimateRows(n Node) float64 {
 		}
 		return s.groupCount(s.Rows(n.Input), keys)
 	case *AggregatePhase:
-		// A partial phase is assumed to output every row, as it does if its groups do not fit in
-		// the cache. A join must not broadcast it because of a lower estimate.
+		// Assume that a partial phase outputs every input row, which happens if its groups do not
+		// fit in the cache. A lower estimate could wrongly make a join broadcast its output.
 		if n.Parallel && !n.Grouped {
 			return s.Rows(n.Of.With(n.Inputs()))
 		}
@@ -107,7 +107,7 @@ func (s *Sizes) estimateRows(n Node) float64 {
 		return math.Min(s.Rows(n.Input), float64(n.Count))
 	case *Unnest:
 		if l, ok := n.List.(*expr.Literal); ok {
-			if rows, ok := l.Value.([]any); ok && l.T.Elem.Kind == types.Struct { // the list is a RowList
+			if rows, ok := l.Value.([]any); ok && l.T.Elem.Kind == types.Struct { // the list was built by a RowList
 				return float64(len(rows)) * s.Rows(n.Input)
 			}
 		}

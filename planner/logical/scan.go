@@ -20,7 +20,7 @@ type Scan struct {
 	Schema  types.Schema       // the stored columns
 	Out     []ScanColumn
 	Filter  expr.Expr
-	Follow  bool // the source is a stream, of which each epoch reads the new rows
+	Follow  bool // the source is a stream; each epoch reads its new rows
 	Kept    bool // the file holds the query's own state, so its rows do not count as input
 	All     bool // the query selects all columns, even those not seen in planning
 }

@@ -132,8 +132,8 @@ func (s *Sizes) selectivityOfBounds(bounds []expr.Expr) (float64, bool) {
 	return math.Max(0.001, part), !math.IsNaN(part) // NaN results from infinite bounds
 }
 
-// boundOf decomposes an inequality between a column and a constant. The result named above is true
-// if the column must be the greater value.
+// boundOf decomposes an inequality between a column and a constant. The boolean result named
+// "above" is true if the column must be the greater value.
 func boundOf(e expr.Expr) (column int, value float64, above, ok bool) {
 	c, isCall := e.(*expr.Call)
 	if !isCall || len(c.Args) != 2 {

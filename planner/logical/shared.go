@@ -28,9 +28,9 @@ type SharedScan struct {
 	// Concurrent is set if all scans of the table are read at the same time, so that none of them
 	// needs to buffer rows.
 	Concurrent bool
-	// UnfilteredRows, if not 0, is the table's estimated size before it was filtered for its
-	// readers. The scan's own filter implies that filter, which must therefore not lower the
-	// estimate again.
+	// UnfilteredRows, if not 0, is the table's estimated size before the filters derived from its
+	// readers were applied. The scan's own filter implies those filters, so starting from this size
+	// avoids counting their selectivity twice.
 	UnfilteredRows float64
 }
 

@@ -17,8 +17,8 @@ type Target struct {
 	KeepsRows bool
 }
 
-// NeedsOutbox reports whether a stream cannot commit its writes to the target with its checkpoint,
-// and must therefore stage them in the store.
+// NeedsOutbox reports whether a stream must stage its writes to the target in the store. That is
+// the case if it cannot commit them together with its checkpoint.
 func (t *Target) NeedsOutbox() bool { return t.Options.Roll != "" || !registry.Lookup(t.Path).Files }
 
 // IsKeyed reports whether the target's connector applies the key option itself.

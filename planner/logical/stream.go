@@ -16,8 +16,9 @@ type FollowTable struct {
 	Input   Node
 	Path    string
 	FromEnd bool
-	// Deleted is set if the input is instead a followed scan of a changelog. It is the input column
-	// that marks deletions, and is not part of the output. See connector.Table.IsChangelog.
+	// Deleted is set if the input is a followed scan of a changelog rather than a bounded table. It
+	// is the input column that marks deletions, and is not part of the output. See
+	// connector.Table.IsChangelog.
 	Deleted *Column
 }
 
@@ -75,8 +76,8 @@ func (n *Changes) With(in []Node) Node { c := *n; c.Input = in[0]; return &c }
 func (n *Changes) describe() string { return "changes [" + columnNames(n.Cols) + "]" }
 
 // Emit specifies when the windows in its input produce rows. If OnClose is set, the rows must be
-// final. Otherwise open windows are included, and the result changes at most once per Every
-// microseconds.
+// final. Otherwise open windows are included, and the result changes at most once per interval,
+// which the Every field gives in microseconds.
 type Emit struct {
 	Input   Node
 	OnClose bool

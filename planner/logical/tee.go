@@ -15,8 +15,8 @@ type Tee struct {
 	Cols   []Column
 	Names  []string
 
-	// Divert is set for REJECTS INTO. A row is then either written, if this column is not NULL, or
-	// passed on.
+	// Divert is set for REJECTS INTO. A row is then written to the target if this column is not
+	// NULL, and passed on otherwise.
 	Divert *Column
 	// Checked lists columns that must be read even if nothing uses them, so that the rejected rows
 	// do not depend on the rest of the query.

@@ -86,7 +86,8 @@ func (s *Sizes) addDomainsOf(n Node) {
 // rowsPerValue is the minimum average number of rows per value for a column that is not a key.
 const rowsPerValue = 1.5
 
-// valuesPerUnit returns how many values of type t fit into a range of length 1 in file statistics.
+// valuesPerUnit returns the number of distinct values of type t per unit of the numeric scale that
+// file statistics use.
 func valuesPerUnit(t types.Type) float64 {
 	switch {
 	case t.IsInt() || t.Kind == types.Date:

@@ -2,8 +2,8 @@ package logical
 
 import "fmt"
 
-// Values outputs Rows rows without columns. It has one row for a pipeline that starts with
-// TRANSFORM, and no rows when it replaces a filter that is never true.
+// Values outputs rows without columns, and the Rows field gives their number. It has one row for a
+// pipeline that starts with TRANSFORM, and no rows when it replaces a filter that is never true.
 type Values struct{ Rows int64 }
 
 // Columns implements Node.

@@ -11,8 +11,8 @@ import (
 
 // aggregateEarly moves the partial phase of an aggregate below the joins that only add its grouping
 // keys. For example, sales are summed by product ID before they are joined with the product names.
-// A state that the joins repeat or drop has the same effect as repeating or dropping its rows, so
-// the rule needs no knowledge of unique keys.
+// If the joins repeat or drop a partial state, the effect is the same as repeating or dropping the
+// rows that it summarizes, so the rule needs no knowledge of unique keys.
 func aggregateEarly(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	sizes, columns, changed := logical.NewSizes(plan), &columnAllocator{plan: plan}, false
 	// statesOf returns a node with the keys and states of agg, or nil if that would not save work.
@@ -61,17 +61,17 @@ func canFailEarly(a logical.AggItem) bool {
 // These are the relative costs of processing one row.
 const (
 	joinCost    = 2.0
-	groupCost   = 2.0 // finding and updating a group, apart from the keys
+	groupCost   = 2.0 // cost of finding and updating a group, excluding its keys
 	keyCost     = 1.0
 	textKeyCost = 3.0
-	stateCost   = 1.25 // a factor, because each task has its own states
-	// maxEarlyCost is the share of the original cost below which the rule applies. The margin
-	// allows for errors in the estimates.
+	stateCost   = 1.25 // a multiplier, because each task has its own states
+	// maxEarlyCost is the threshold for applying the rule, as a fraction of the original plan's
+	// cost. The margin allows for errors in the estimates.
 	maxEarlyCost = 0.7
 )
 
-// maxEarlyGroups limits the estimated number of groups. A partial phase holds only so many groups
-// at a time, so with far more of them it would merge few rows.
+// maxEarlyGroups limits the estimated number of groups. A partial phase holds a limited number of
+// groups at a time, so it would merge few rows if there were far more groups than that.
 const maxEarlyGroups = 500_000
 
 func groupingCost(keys []logical.Column) float64 {
@@ -86,8 +86,8 @@ func groupingCost(keys []logical.Column) float64 {
 	return cost
 }
 
-// cheapestEarlyInput returns the input of a join below agg that is best aggregated first, and the
-// columns to group it by. It returns nil if there is none.
+// cheapestEarlyInput chooses which join input below agg is cheapest to aggregate early. It returns
+// that input and the columns to group it by, or nil if no input qualifies.
 func cheapestEarlyInput(agg *logical.Aggregate, sizes *logical.Sizes) (best logical.Node, keys []logical.Column) {
 	arguments, read := columnSet{}, columnSet{}
 	for _, a := range agg.Aggs {

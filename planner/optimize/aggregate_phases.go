@@ -9,8 +9,9 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// minRowsForPhases is the estimated number of input rows from which an aggregate is worth splitting
-// into additional phases. Smaller aggregates keep their groups in order of first appearance.
+// minRowsForPhases is the minimum estimated number of input rows for which an aggregate is worth
+// splitting into additional phases. Smaller aggregates keep their groups in order of first
+// appearance.
 const minRowsForPhases = 100_000
 
 // canSplitIntoPhases reports whether agg can be computed from the states of finer groups.
@@ -22,7 +23,7 @@ func canSplitIntoPhases(agg *logical.Aggregate, sizes *logical.Sizes) bool {
 // canOverflow reports whether the state of an aggregate might overflow for some subset of its rows.
 // A sum of floats does not count, because it depends on the order of the rows in any plan.
 func canOverflow(a logical.AggItem) bool {
-	const countDigits = 19 // the digits of the largest row count
+	const countDigits = 19 // number of digits in the largest possible row count
 	switch a.Call.Fn {
 	case "count", "min", "max":
 		return false

@@ -29,8 +29,8 @@ func caseToFilter(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	})
 }
 
-// soleBranch returns the branch of a CASE that is NULL for all other rows, if that CASE is the
-// argument of an aggregate that ignores NULLs. Otherwise it returns nil.
+// soleBranch matches an aggregate that ignores NULLs and whose argument is a CASE with a single
+// non-NULL branch. It returns that branch, or nil if there is no match.
 func soleBranch(call *expr.AggCall) *expr.When {
 	if !slices.Contains([]string{"sum", "avg", "count", "min", "max"}, call.Fn) || len(call.Args) != 1 ||
 		call.Filter != nil || call.Distinct || len(call.OrderBy) > 0 {

@@ -19,8 +19,9 @@ func constantKeys(ctx context.Context, plan *logical.Sink) *logical.Sink {
 		}
 		out := *j
 		for i, k := range slices.Backward(j.Keys[:min(len(j.Keys), maxFilteredConditions)]) {
-			// A key that both sides fix would lower the estimate of the join, so it is removed. The
-			// last key must stay, which is harmless only if the join keeps all left rows anyway.
+			// Remove a key that is constant on both sides, because it would lower the join's row
+			// estimate. The last key must stay, which is harmless only if the join keeps all left
+			// rows anyway.
 			isLast := len(out.Keys) == 1
 			if (!isLast || j.Kind == logical.LeftJoin) && copyConstant(&out, k) && !isLast {
 				out.Keys = slices.Delete(slices.Clone(out.Keys), i, i+1)
@@ -33,8 +34,8 @@ func constantKeys(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	})
 }
 
-// copyConstant filters one input of j by the constant that the other has for a key, and reports
-// whether it could.
+// copyConstant checks whether a key is constant in one input of j and, if so, filters the other
+// input by that constant. It reports whether it added a filter.
 func copyConstant(j *logical.Join, k logical.JoinKey) bool {
 	l, isColumn := k.Left.(*expr.Column)
 	r, bothColumns := k.Right.(*expr.Column)
@@ -59,7 +60,8 @@ func equalTo(c *expr.Column, value *expr.Literal) expr.Expr { return expr.MustCa
 // maxConstantDepth limits the search, which would take quadratic time for a long chain of joins.
 const maxConstantDepth = 12
 
-// constantIn returns the value that a filter requires of a column in every row of n, or nil.
+// constantIn returns the constant that a filter forces a column to equal in every row of n, or nil
+// if there is none.
 func constantIn(n logical.Node, id, depth int) *expr.Literal {
 	if depth == 0 {
 		return nil

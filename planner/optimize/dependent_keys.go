@@ -17,7 +17,7 @@ func dependentKeys(ctx context.Context, plan *logical.Sink) *logical.Sink {
 		if !ok || len(agg.Keys) < 2 || agg.Stream != nil {
 			return n
 		}
-		plain := map[int]expr.Expr{} // the key column for each input column that is a key
+		plain := map[int]expr.Expr{} // maps each input column that is a grouping key to its key column
 		for _, k := range agg.Keys {
 			if c, ok := k.Expr.(*expr.Column); ok && hasOneRepresentation(c.T) {
 				plain[c.ID] = k.Ref()
@@ -33,7 +33,8 @@ func dependentKeys(ctx context.Context, plan *logical.Sink) *logical.Sink {
 				after.Items = append(after.Items, logical.Item{Column: k.Column, Expr: k.Ref()})
 			}
 		}
-		// An aggregate without keys would return a row for an empty input.
+		// Keep at least one key, because an aggregate without keys would return a row for empty
+		// input.
 		if len(out.Keys) == len(agg.Keys) || len(out.Keys) == 0 {
 			return n
 		}
@@ -45,8 +46,9 @@ func dependentKeys(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	})
 }
 
-// hasOneRepresentation reports whether equal values of a type are indistinguishable. Those of other
-// types, such as 0.0 and -0.0, share a group although a function may map them to different values.
+// hasOneRepresentation reports whether equal values of a type are indistinguishable. For other
+// types, equal values such as 0.0 and -0.0 share a group even though a function may map them to
+// different results.
 func hasOneRepresentation(t types.Type) bool {
 	return t.IsInt() || t.HasClock() || t.Kind == types.Date || t.Kind == types.String || t.Kind == types.Bool ||
 		t.Kind == types.Decimal

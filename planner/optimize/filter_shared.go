@@ -8,9 +8,10 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// filterShared removes from a shared table the rows that none of its readers keeps. If one reader
-// requires year = 2001 and the other year = 2002, the table gets the filter year = 2001 OR year =
-// 2002. There is one such filter for each column, so that each can be pushed down separately.
+// filterShared filters a shared table to drop the rows that all of its readers would discard. If
+// one reader requires year = 2001 and the other year = 2002, the table gets the filter year = 2001
+// OR year = 2002. There is one such filter for each column, so that each can be pushed down
+// separately.
 func filterShared(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	readers := map[int][]expr.Expr{} // each reader's safe conditions, by shared table ID
 	addReaders := func(root logical.Node) {
@@ -71,8 +72,8 @@ func conditionOnTable(s *logical.SharedScan, filter expr.Expr) expr.Expr {
 	return conjunction(replaceInConditions(safe, by))
 }
 
-// conditionsByColumn returns the conditions on single columns that each of the alternatives
-// implies.
+// conditionsByColumn derives, for individual columns, conditions that hold whenever any of the
+// alternatives holds.
 func conditionsByColumn(alternatives []expr.Expr) (out []expr.Expr) {
 	if len(alternatives) < 2 {
 		return nil

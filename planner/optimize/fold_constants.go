@@ -55,8 +55,8 @@ type constantFolder struct {
 	added  int64 // total growth of constants in bytes
 }
 
-// writtenTables finds subplans that may have side effects, which must run even if their rows are
-// unused.
+// writtenTables finds subplans that may have side effects. Such subplans must run even if their
+// rows are unused.
 type writtenTables struct{ shared map[int]bool }
 
 func (w writtenTables) hasWriter(n logical.Node) bool {

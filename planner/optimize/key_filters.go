@@ -150,7 +150,8 @@ func keysThroughItems(keys []logical.JoinKey, items []logical.Item) []logical.Jo
 	}
 	out := slices.Clone(keys)
 	for i, k := range keys {
-		// An expression could distinguish values that a group treats as equal, such as 0.0 and -0.0.
+		// An expression could distinguish values that a group treats as equal, such as 0.0 and
+		// -0.0.
 		_, isColumn := k.Left.(*expr.Column)
 		if !readsOnlyReplaced(k.Left, passed) || !isColumn && !isIntegerCast(k.Left) {
 			return nil

@@ -21,7 +21,7 @@ type Rule struct {
 }
 
 // boundedRules lists the rules that do not apply to continuous queries. A checkpoint identifies its
-// state by the operators of the plan, so a rule that changes them would keep a job from resuming
+// state by the operators of the plan, so a rule that changes them would prevent a job from resuming
 // after an upgrade.
 var boundedRules = []string{
 	"outer-to-inner", "constant-keys", "filter-shared", "delay-outer-joins", "offset-keys", "case-to-filter",
@@ -77,9 +77,9 @@ func Rules() []Rule {
 	}
 }
 
-// ApplyRules applies all rules except the disabled ones, which the argument named off lists. If
-// trace is not nil, it is called after each rule that changes the plan. Once ctx is done, the rules
-// skip their remaining work and the caller must discard the result.
+// ApplyRules applies all rules except those in the given set of disabled rules. If the trace
+// callback is not nil, it is called after each rule that changes the plan. Once ctx is done, the
+// rules skip their remaining work and the caller must discard the result.
 func ApplyRules(
 	ctx context.Context, plan *logical.Sink, off map[string]bool, trace func(rule string, plan *logical.Sink),
 ) *logical.Sink {

@@ -78,8 +78,8 @@ func isNullWith(e expr.Expr, n logical.Node) bool {
 	return false
 }
 
-// delayOuterJoins moves a left join above the inner joins that follow it, if they do not read its
-// right side and are expected to remove most of its rows.
+// delayOuterJoins moves a left join above the inner joins that follow it, if those joins do not
+// read its right side and are expected to remove most of its rows.
 func delayOuterJoins(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	sizes := logical.NewSizes(plan)
 	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
@@ -96,8 +96,9 @@ func delayOuterJoins(ctx context.Context, plan *logical.Sink) *logical.Sink {
 }
 
 // withoutLeftJoin searches a chain of inner joins, up to the given depth, for a left join whose
-// right side they do not read. It returns the chain without that join, the join, and the conditions
-// of the filter directly above it. It adds the columns that the chain reads to the set named read.
+// right side the inner joins do not read. It returns the chain without the left join, the left join
+// itself, and the conditions of the filter directly above it. It adds the columns that the chain
+// reads to the "read" set.
 func withoutLeftJoin(n logical.Node, read columnSet, depth int) (logical.Node, *logical.Join, []expr.Expr) {
 	var conds []expr.Expr
 	if f, ok := n.(*logical.Filter); ok && isSafe(f.Cond) {

@@ -7,7 +7,7 @@ import (
 )
 
 // pruneMatch removes the unused measures and passed columns of a MATCH_RECOGNIZE. The partition
-// keys stay, because a stream stores the node's output by them.
+// keys stay, because a continuous query uses them to key the node's stored output.
 func (p *columnPruner) pruneMatch(n *logical.Match, needed columnSet) logical.Node {
 	out := *n
 	out.Passed = needed.with(func(s columnSet) { s.addColumns(n.Partition) }).filter(n.Passed)

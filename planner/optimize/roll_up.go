@@ -29,7 +29,7 @@ func rollUp(ctx context.Context, plan *logical.Sink) *logical.Sink {
 		return n
 	}
 	for _, sh := range plan.Shared {
-		input := logical.Transform(sh.Input, rewrite) // first appends the tables that it reads
+		input := logical.Transform(sh.Input, rewrite) // the rewrite first appends the shared tables that this one reads
 		r.shared = append(r.shared, &logical.Shared{ID: sh.ID, Name: sh.Name, Input: input})
 	}
 	out := *plan
@@ -65,13 +65,13 @@ type groupingSets struct {
 	agg   *logical.Aggregate
 	input logical.Node   // the rows before they are repeated
 	keys  []logical.Item // the keys of all sets, as expressions over input
-	sets  []groupingSet  // from the most keys to the fewest
+	sets  []groupingSet  // sorted by number of keys, descending
 }
 
 type groupingSet struct {
 	keys keySet
-	// values has one element for each key of the aggregate. It is a constant, or a column whose ID
-	// is an index into groupingSets.keys.
+	// values has one element for each key of the aggregate. Each element is a constant, or a column
+	// whose ID is an index into groupingSets.keys.
 	values []expr.Expr
 }
 
@@ -115,7 +115,7 @@ func findGroupingSets(ctx context.Context, agg *logical.Aggregate) *groupingSets
 	return g
 }
 
-// addSet adds the set whose keys result from the given set number, and reports whether it could.
+// addSet adds the grouping set with the given set number, and reports whether it succeeded.
 func (g *groupingSets) addSet(ctx context.Context, number map[int]expr.Expr) bool {
 	var set groupingSet
 	for _, k := range g.agg.Keys {
@@ -137,8 +137,8 @@ func (g *groupingSets) addSet(ctx context.Context, number map[int]expr.Expr) boo
 	return len(g.keys) <= maxSetKeys
 }
 
-// isWorthRollingUp reports whether the groups of all keys together are a result anyway, or are few
-// and cannot overflow.
+// isWorthRollingUp reports whether it pays to group by all keys together first. That is the case if
+// the query needs that grouping anyway, or if it has few groups and their states cannot overflow.
 func (g *groupingSets) isWorthRollingUp(sizes *logical.Sizes) bool {
 	if len(g.keys) == 0 || !canSplitIntoPhases(withInput(g.agg, g.input).(*logical.Aggregate), sizes) {
 		return false
@@ -154,11 +154,11 @@ type rollUpPlanner struct {
 	lastShared int
 }
 
-// A rollUpLevel is a shared table with the states of the groups of one set.
+// A rollUpLevel is a shared table that holds the aggregate states for one grouping set.
 type rollUpLevel struct {
 	keys   keySet
 	table  *logical.Shared
-	cols   []logical.Column // by index into groupingSets.keys; only those in the set exist
+	cols   []logical.Column // indexed like groupingSets.keys; valid only for the keys in the set
 	states []logical.Column
 }
 

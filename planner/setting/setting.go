@@ -28,8 +28,9 @@ func All() []Info {
 		{"timezone", "UTC", "time zone for dates and for timestamps written without a zone, such as Europe/Berlin"},
 		{"checkpoint_interval", "20ms",
 			"minimum time between the epochs of a continuous query; defaults to 50ms on a cluster"},
-		{"outbox_limit", "1GB", "size of the undelivered rows at which a stream into Kafka or PostgreSQL pauses"},
-		{"max_rejected_percent", "5", "percentage of invalid rows above which 'rainsql status' reports a job"},
+		{"outbox_limit", "1GB",
+			"maximum size of the rows waiting for delivery to Kafka or PostgreSQL; the query pauses at this limit"},
+		{"max_rejected_percent", "5", "percentage of invalid rows above which 'rainsql status' warns about a job"},
 		{"priority", "normal", "normal or low; on a cluster, low lets other queries run first"},
 	}
 }

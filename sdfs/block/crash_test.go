@@ -16,7 +16,7 @@ import (
 // long enables all seeds, which takes about a minute.
 var long = os.Getenv("SDFS_LONG") != ""
 
-// A played value records the blocks that a run stored and which of them were acknowledged.
+// played records the blocks that a run stored and which of them were acknowledged.
 type played struct {
 	data  map[namespace.BlockID][]byte // every block that the run tried to store
 	acked map[namespace.BlockID]bool   // blocks that must exist

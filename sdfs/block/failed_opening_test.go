@@ -25,8 +25,8 @@ func leftByKill(t *testing.T, at int) (*disks.Disk, played) {
 	return left, p
 }
 
-// TestFailedOpening fails each operation while recovering a killed store. Either opening returns
-// the error or all acknowledged blocks exist, and the next open must find them in any case.
+// TestFailedOpening fails each operation while recovering a killed store. Opening must either
+// return the error or find all acknowledged blocks. In both cases, the next open must find them.
 func TestFailedOpening(t *testing.T) {
 	for _, killed := range []int{12, 25, 43, 60, 78, 95, 110} {
 		disk, _ := leftByKill(t, killed)

@@ -27,7 +27,7 @@ type fileCache struct {
 	disk  vfs.FS
 	mu    sync.Mutex
 	lru   *simplelru.LRU[string, *cachedFile]
-	drops int // number of calls to the forget method
+	drops int // number of calls to forget()
 }
 
 func newFileCache(disk vfs.FS) *fileCache {
@@ -42,7 +42,7 @@ func newFileCache(disk vfs.FS) *fileCache {
 }
 
 // acquire returns an open file, from the cache if possible. largeBlock is nil for a segment. The
-// caller must call the release method.
+// caller must release the file with release().
 func (h *fileCache) acquire(name string, largeBlock *namespace.Block) (*cachedFile, error) {
 	h.mu.Lock()
 	if found, ok := h.lru.Get(name); ok {

@@ -103,7 +103,7 @@ func (s *Store) FindDamagedSegments() {
 		if seg.sealed || seg.damaged || len(seg.gaps) == 0 {
 			continue
 		}
-		end := int64(1) // the header was synced before the rename, so it cannot be torn
+		end := int64(1) // a segment's header cannot be torn, because it is synced before the rename
 		for _, r := range seg.records {
 			if p, _ := s.index.get(r.blk.ID); p.claimed && p.segment == seg.number {
 				end = r.off

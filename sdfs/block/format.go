@@ -112,7 +112,7 @@ func firstBadChunk(rec []byte, blk namespace.Block) int {
 
 // A segmentRecord is a block and the offset of its record in a segment.
 type segmentRecord struct {
-	blk namespace.Block // CRC is unset if the record came from an index
+	blk namespace.Block // the CRC field is unset if the record came from an index
 	off int64
 }
 

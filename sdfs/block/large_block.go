@@ -132,8 +132,8 @@ func (w *LargeBlockWriter) FinishIf(want func(namespace.Block) error) (namespace
 	return w.blk, nil
 }
 
-// complete makes the content durable. The result named done is true if this was unnecessary because
-// the block already exists.
+// complete makes the content durable. The "done" result is true if this was unnecessary because the
+// block already exists.
 func (w *LargeBlockWriter) complete(want func(namespace.Block) error) (done bool, err error) {
 	if err := w.flush(); err != nil {
 		return false, err
@@ -160,7 +160,7 @@ func (w *LargeBlockWriter) complete(want func(namespace.Block) error) (done bool
 	return false, nil
 }
 
-// publish renames the block into place. The result named done is true if another writer stored the
+// publish renames the block into place. The "done" result is true if another writer stored the
 // block first.
 func (w *LargeBlockWriter) publish() (done bool, err error) {
 	for {

@@ -79,8 +79,8 @@ func (s *Store) submitAndWaitAll(ctx context.Context, puts []*pendingPut) error 
 				first = err
 			}
 		case <-ctx.Done():
-			// Unlike Put, PutAll must keep the blocks, because their existence may already have
-			// been reported to another server.
+			// Do not free the blocks as Put would, because another server may already have been
+			// informed that they exist.
 			return ctx.Err()
 		}
 	}
@@ -96,7 +96,7 @@ func (s *Store) checkExisting(b namespace.Block) (bool, error) {
 			return false, nil
 		}
 		found, at, err := s.describe(b.ID)
-		if err == nil && found == b && at.segment == 0 { // the describe method read only the footer
+		if err == nil && found == b && at.segment == 0 { // describe() read only the footer
 			err = s.Verify(context.Background(), b)
 		}
 		var corrupt *CorruptError

@@ -23,7 +23,7 @@ type pendingPut struct {
 	hasGivenID bool       // the caller chose the ID, so the block may already exist
 	done       chan error // buffered, so sending never blocks
 
-	err       error // the result received from the done channel, for Put and its helpers
+	err       error // result received from the done channel; used by Put and its helpers
 	completed bool
 }
 
@@ -111,9 +111,9 @@ func (s *Store) writeGroups() {
 	}
 }
 
-// writeGroup writes a group of puts and completes those that need no write. It returns two lists.
-// The caller must send the returned error to each put in the written list, and must resubmit each
-// put in the retry list. The latter lost a race with another block that has the same ID.
+// writeGroup writes a group of puts and completes those that need no write. It returns two lists,
+// "written" and "retry". The caller must send the returned error to each written put. It must
+// resubmit the puts in the retry list, which lost a race with another block that has the same ID.
 func (s *Store) writeGroup(batch []*pendingPut) (written, retry []*pendingPut, err error) {
 	if err := s.Err(); err != nil {
 		return batch, nil, err

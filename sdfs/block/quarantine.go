@@ -57,7 +57,7 @@ func (s *Store) QuarantineIfDamaged(
 		switch {
 		case at == location{}:
 			return b, false, nil
-		case err == nil && at.segment != 0: // the describe method already verified the entire block
+		case err == nil && at.segment != 0: // describe() already verified the entire block
 			return b, true, nil
 		case err == nil:
 			return b, true, s.QuarantineIfDifferent(ctx, b)
@@ -79,8 +79,8 @@ func (s *Store) reportDamage(damage *CorruptError) {
 	}
 }
 
-// quarantine takes a copy of a block out of use. It reports whether the copy was still in use. If
-// it was not, the error is nil.
+// quarantine takes a copy of a block out of use. It reports whether the copy was still in use, and
+// never returns an error for a copy that was not.
 func (s *Store) quarantine(id namespace.BlockID, at location, damage *CorruptError) (bool, error) {
 	s.damagedLock.Lock()
 	defer s.damagedLock.Unlock()

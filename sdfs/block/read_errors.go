@@ -124,8 +124,8 @@ type partialReader struct {
 	holes []unreadableRange // sorted by offset
 }
 
-// read reads a range, recording unreadable pages as holes. It returns only errors that are not disk
-// errors.
+// read reads a range, recording unreadable pages as holes. Disk errors are not returned, but other
+// errors are.
 func (v *partialReader) read(from, to int64) error {
 	for from < to {
 		n, err := v.f.ReadAt(v.data[from:to], from)
@@ -138,8 +138,8 @@ func (v *partialReader) read(from, to int64) error {
 		if !isDiskError(err) {
 			return err
 		}
-		// After a failed read, there are two possibilities: the read stopped just before the bad
-		// page, or it returned no data for the entire range that contains the page.
+		// A failed read either stopped just before the bad page, or returned no data at all for the
+		// range that contains the page.
 		page := from / pageBytes * pageBytes
 		end := min(page+pageBytes, to)
 		var unread *readError

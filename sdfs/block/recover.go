@@ -12,9 +12,9 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// OpenWithAll finishes opening the store when the set of live blocks is not yet known. It replaces
-// Claim and OpenWithClaimed. It claims every block on disk, even one that was freed earlier, and
-// enables writing. All claimed blocks are durable.
+// OpenWithAll finishes opening the store when the set of live blocks is not yet known. Call it
+// instead of Claim and OpenWithClaimed. It claims every block on disk, even one that was freed
+// earlier, and enables writing. All claimed blocks are durable.
 //
 // A segment without a valid index, typically the one that was being filled, is scanned. Only blocks
 // that match their checksums are claimed, since the others may have been in flight when the process
@@ -129,7 +129,7 @@ func (s *Store) recoverSegment(seg *segment) error {
 		}
 	}
 	for _, wrong := range bad {
-		if wrong.Offset < end || seg.sealed { // otherwise the damage may just be a torn write
+		if wrong.Offset < end || seg.sealed { // in any other case, the damage may just be a torn write
 			s.faults = append(s.faults, wrong)
 			seg.damaged = true
 		}
@@ -197,7 +197,7 @@ func (s *Store) rewriteDurably(seg *segment, content []byte) error {
 		err = s.writeAt(f, content[from:], from)
 	}
 	if errors.Is(err, syscall.ENOSPC) {
-		err = nil // some file systems need free space to overwrite data; ignore the error to stay available
+		err = nil // ignore a full disk to stay available; some file systems need space even to overwrite
 	}
 	if err == nil && int64(len(content)) < seg.size {
 		err = f.Truncate(int64(len(content)))

@@ -37,7 +37,8 @@ type player struct {
 	now   time.Time
 	put   map[int]namespace.Block
 
-	// Disk capacity, and the bytes that emptying the trash and compacting would each free.
+	// These fields hold the disk's capacity, the bytes that emptying the trash would free, and the
+	// bytes that compaction would free.
 	size, trash, compactable int64
 }
 

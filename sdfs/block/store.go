@@ -178,9 +178,9 @@ func (s *Store) Claim(b namespace.Block) bool {
 }
 
 // OpenWithClaimed finishes opening the store. It moves unclaimed blocks to the trash, truncates
-// torn segment tails, and enables writing. The flag named missing indicates that a claimed block
-// was not found. In that case nothing is truncated or dropped, because the block may be in what
-// looks like a torn tail.
+// torn segment tails, and enables writing. The "missing" flag indicates that a claimed block was
+// not found. In that case nothing is truncated or dropped, because the block may be in what looks
+// like a torn tail.
 func (s *Store) OpenWithClaimed(missing bool) error {
 	s.FindDamagedSegments()
 	s.duplicates, s.invalidFiles = nil, nil
@@ -244,7 +244,7 @@ func (s *Store) findBlocks() error {
 			s.invalidFiles = append(s.invalidFiles, e.Name)
 		}
 		if !ok || !sized {
-			continue // the file is temporary or incomplete; Check reports it if it is referenced
+			continue // skip a temporary or incomplete file; Check reports it if it is referenced
 		}
 		s.index.set(id, location{length: length})
 		s.diskBytes += e.Size

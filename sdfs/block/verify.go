@@ -74,7 +74,7 @@ func (s *Store) verify(ctx context.Context, b namespace.Block) error {
 }
 
 // CheckSegments reads all segments from disk, including their dead blocks, and reports faults. It
-// calls the done callback with the number of bytes read.
+// reports the number of bytes read to a progress callback.
 func (s *Store) CheckSegments(ctx context.Context, report func(*CorruptError), done func(int64)) error {
 	s.mu.RLock()
 	var list []segment

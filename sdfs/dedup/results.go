@@ -17,7 +17,8 @@ const Retention = 10 * 60 * 1e6
 
 // Window is the number of results kept per client, for the highest sequence numbers. The difference
 // between a client's newest sequence number and its oldest outstanding one must be less than
-// Window. Otherwise that request would be rejected as stale, or forgotten as soon as it is applied.
+// Window. Otherwise the oldest request would be rejected as stale, or forgotten as soon as it is
+// applied.
 const Window = 64
 
 // A Table holds the recorded results. It is immutable and safe for concurrent reads, and each
@@ -149,8 +150,8 @@ func (t Table) Clients() iter.Seq[ClientItem] {
 	}
 }
 
-// RestoreTable builds a table from the given number of items, which it reads by calling the next
-// function. All codes must be less than maxCode.
+// RestoreTable builds a table from the given number of items, which it reads by calling next(). All
+// codes must be less than maxCode.
 func RestoreTable(lastSweep int64, count int, maxCode uint8, next func(*ClientItem) error) (Table, error) {
 	if lastSweep > math.MaxInt64-Retention {
 		return Table{}, errors.New("the cleanup timestamp is out of range")

@@ -24,8 +24,8 @@ type Freed struct {
 }
 
 // Apply returns the state after applying an entry. It is a pure function and is defined for every
-// entry. A rejected entry changes only the index, the log time, and whatever expires with that
-// time. If index is not greater than the index of s, Apply returns s unchanged.
+// entry. A rejected entry only advances the index and the log time, and expires anything that is
+// due by that time. If index is not greater than the index of s, Apply returns s unchanged.
 func Apply(s *State, index uint64, e Entry) (*State, Result) {
 	s, res := ApplyAll(s, index, []Entry{e}, nil)
 	return s, res[0]
@@ -102,7 +102,9 @@ func (s *State) apply(e Entry) Result {
 		parts = e.List
 		if len(parts) == 0 || len(parts) > MaxList {
 			return Result{
-				Err: &Refusal{Reason: ErrEntry, Detail: fmt.Sprintf("a commit cannot have %d changes", len(parts))},
+				Err: &Refusal{
+					Reason: ErrEntry, Detail: fmt.Sprintf("invalid number of changes in a commit: %d", len(parts)),
+				},
 			}
 		}
 	}

@@ -14,15 +14,15 @@ type Kind uint8
 
 // Entry kinds.
 const (
-	Create     Kind = 1 // creates Name with Blocks; rejected if it exists
-	Replace    Kind = 2 // creates Name, or replaces its content with a new generation
-	Append     Kind = 3 // appends Blocks to Name, creating it unless File or Generation is set
-	Rename     Kind = 4 // renames the file from Name to To; rejected if To exists
-	Remove     Kind = 5 // removes Name
-	Commit     Kind = 6 // applies List atomically
+	Create     Kind = 1 // creates the file Name from Blocks; rejected if the file exists
+	Replace    Kind = 2 // creates the file Name, or replaces its content with a new generation
+	Append     Kind = 3 // appends Blocks to the file Name; creates the file unless File or Generation is set
+	Rename     Kind = 4 // renames the file Name to the name in To; rejected if that name exists
+	Remove     Kind = 5 // removes the file Name
+	Commit     Kind = 6 // atomically applies the entries in List
 	Merge      Kind = 7 // replaces a run of blocks with one block that has the same bytes
-	LeaseOpen  Kind = 8 // opens Lease, expiring at Until
-	LeaseRenew Kind = 9 // changes the expiry of Lease to Until
+	LeaseOpen  Kind = 8 // opens the lease in Lease, with the expiry time in Until
+	LeaseRenew Kind = 9 // sets the expiry time of the lease in Lease to the time in Until
 	LeaseClose Kind = 10
 	Tick       Kind = 11 // advances log time
 )
@@ -40,8 +40,8 @@ const (
 type Entry struct {
 	Kind   Kind
 	Time   int64    // the proposer's Unix time in µs; unchanged on a retry
-	Client uint64   // identifies retries, together with Seq; 0 if the request is never retried
-	Seq    uint64   // increases from 1; must be less than the client's oldest outstanding Seq + Window
+	Client uint64   // with Seq, identifies retries; 0 if the request is never retried
+	Seq    uint64   // counts from 1; must be less than Window plus the client's oldest outstanding Seq
 	Lease  uint64   // lease under which the blocks were written; required if there are any
 	Leases []uint64 // additional leases under which some blocks were written
 
@@ -56,8 +56,8 @@ type Entry struct {
 
 	Blocks []Block
 
-	// These fields identify the run of blocks that a Merge replaces with its single block. The run
-	// starts at Offset and has Count blocks.
+	// These fields identify the run of blocks that a Merge replaces with its single block. Offset
+	// is where the run starts, and Count is its number of blocks.
 	Offset      int64
 	First, Last BlockID
 	Count       int

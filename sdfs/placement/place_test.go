@@ -139,7 +139,7 @@ func checkReaders(t *testing.T, m *Map, order [][16]byte, pos uint64) {
 			} else {
 				others++
 			}
-			for _, b := range got[i+1:] { // a is tried before b
+			for _, b := range got[i+1:] { // reader a is tried before reader b
 				owns := func(id [16]byte) bool { return slices.Index(order, id) < m.Copies() }
 				good := func(id [16]byte) bool { return owns(id) && status(id) == Active }
 				switch {

@@ -14,7 +14,7 @@ type Map struct {
 	copies  int
 	members []Member // sorted by ID
 	current ringMembers
-	future  ringMembers // same as current if no node is joining or leaving
+	future  ringMembers // same as the current ring if no node is joining or leaving
 }
 
 // ringMembers holds a ring and its members, in the same order as the ring's Nodes.
@@ -30,8 +30,8 @@ func NewMap(epoch uint64, members []Member, copies int) *Map {
 	return buildMap(nil, epoch, members, copies)
 }
 
-// Next returns a later map of the same cluster. The result is the same as from NewMap, but is much
-// cheaper to compute if only statuses have changed, because the rings are reused.
+// Next returns an updated map for the same cluster. The result is the same as that of NewMap, but
+// is much cheaper to compute if only statuses have changed, because the rings are reused.
 func (m *Map) Next(epoch uint64, members []Member) *Map { return buildMap(m, epoch, members, m.copies) }
 
 func buildMap(old *Map, epoch uint64, members []Member, copies int) *Map {
@@ -102,6 +102,6 @@ func (m *Map) FutureRing() *ring.Ring { return m.future.ring }
 // positions, so no data moves. If nodes have zones, the owners span as many zones as possible.
 func (m *Map) Owners(pos uint64) [][16]byte { return m.current.owners(pos, m.copies) }
 
-// FutureOwners returns the owners in FutureRing. They must hold a block before leaving nodes can be
-// removed.
+// FutureOwners returns the owners in FutureRing. Leaving nodes can be removed only after these
+// owners hold the block.
 func (m *Map) FutureOwners(pos uint64) [][16]byte { return m.future.owners(pos, m.copies) }

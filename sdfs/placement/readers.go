@@ -17,7 +17,7 @@ const (
 	orderSelf readOrder = iota
 	orderOwner
 	orderLeavingOwner // the node has old blocks but no new ones
-	orderSuccessor    // the node may hold a block for an owner that was down
+	orderSuccessor    // the node may hold a block on behalf of an owner that was down
 	orderRestarting
 	orderDown // tried last, in case the log's status is out of date
 )
@@ -32,8 +32,8 @@ const (
 //
 // The candidates are the first 2R active nodes on the ring, plus up to 2R inactive nodes that
 // precede the last of those active nodes. Writers also count only active nodes, so a new block is
-// found however many nodes are down or leaving. A block is also found if up to R of the currently
-// active nodes were down when it was written.
+// always found, no matter how many nodes are down or leaving. A block is also found if up to R of
+// the currently active nodes were down when it was written.
 //
 // Active owners are not ordered by proximity, so a caller with that information may reorder them. A
 // node does not need Readers to look for a block on its own disk.

@@ -5,7 +5,7 @@ import "slices"
 // A nodeSet is a set of node indexes. It does not allocate for the small sets that most walks need.
 type nodeSet struct {
 	few   [16]uint32
-	many  []uint64 // bitmap; used once "few" is full
+	many  []uint64 // bitmap; used once the "few" array is full
 	count int
 }
 

@@ -5,8 +5,8 @@
 // # Durability
 //
 // Entries that arrive during an fsync share the next fsync. An entry is applied and acknowledged
-// only after the fsync that covers it. Each record also stores, in its durable field, the highest
-// index known to be on disk when it was written.
+// only after the fsync that covers it. Each record also has a "durable" field, which stores the
+// highest index known to be on disk when it was written.
 //
 // A snapshot is taken when the records since the previous snapshot exceed both LogBytes and that
 // snapshot's size. It does not block other work. It is written to a temporary file, synced and
@@ -26,7 +26,7 @@
 //   - Its index is above the commit mark, which advances after each group's fsync. The mark has two
 //     slots in separate disk pages, which are written alternately and synced only on closing. It is
 //     exact after a process crash, and may be stale after a power loss.
-//   - No later valid record proves, through its durable field, that this record was on disk.
+//   - No later valid record has a "durable" field that proves this record was on disk.
 //
 // Otherwise the log is damaged, and opening fails with an error that names the file and offset. As
 // a result, only damage to the last group before a power loss can be mistaken for a torn write. The

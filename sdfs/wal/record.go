@@ -13,7 +13,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 //	header: magic (8) | index of the first record (8) | CRC32C of these (4)
 //	record: payload length (4) | CRC32C of other fields (4) | kind (1) | index (8) | durable (8) | payload
 //
-// The durable field is the highest index known to be on disk when the record was written. A later
+// The "durable" field is the highest index known to be on disk when the record was written. A later
 // record thus proves that earlier records were acknowledged.
 const (
 	fileMagic    = "RSQLWAL\x01"
@@ -107,9 +107,9 @@ func parseFile(data []byte, fn func(off int64, r record) bool) int64 {
 	return off
 }
 
-// provesDurable reports whether the record with the given index must have been durable. It searches
-// data, which starts with an invalid record, for a valid record that was written after that index
-// was known to be on disk.
+// provesDurable reports whether the record with the given index must have been durable. The data
+// starts with an invalid record. provesDurable searches it for a valid record that was written
+// after the given index was known to be on disk.
 func provesDurable(data []byte, index uint64) bool {
 	for i := 1; i+recordHeader <= len(data); i++ {
 		at := binary.LittleEndian.Uint64(data[i+9:])

@@ -35,7 +35,7 @@ type Log struct {
 	mark markFile
 
 	mu       sync.Mutex // guards the fields below
-	files    []logFile  // in ascending order; the last one is the open file f
+	files    []logFile  // in ascending order; the last one is the file that is open for writing
 	snap     uint64     // index of the newest snapshot, or 0
 	snapLen  int64      // size of the newest snapshot in bytes
 	bytes    int64      // total size of the records after the newest snapshot
@@ -339,7 +339,7 @@ func (l *Log) rotate() error {
 	return nil
 }
 
-// Snapshot calls the write function to save the state as of the given index, makes the snapshot
+// Snapshot calls the given function to save the state as of the given index, makes the snapshot
 // durable, and removes the log files and snapshots that it supersedes. Calls must not overlap.
 func (l *Log) Snapshot(index uint64, write func(io.Writer) error) error {
 	if err := l.Err(); err != nil {

@@ -41,7 +41,7 @@ type Command struct {
 	// Wait overrides DefaultWait if it is nonzero.
 	Wait time.Duration
 
-	// A command must set the bind field if it defines flags, and the run field otherwise.
+	// Set the bind field for a command that defines flags, and the run field for any other command.
 	run  Action
 	bind func(*pflag.FlagSet) Action
 }

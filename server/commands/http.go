@@ -35,7 +35,7 @@ func ByPath() map[string]Command {
 			served[strings.ReplaceAll(c.Name, " ", "/")] = c
 		}
 	}
-	settings := served["set"] // without arguments, the set command only lists the settings
+	settings := served["set"] // without arguments, the "set" command only lists the settings
 	settings.Role = identity.Read
 	served["settings"] = settings
 	return served

@@ -77,7 +77,7 @@ func parseCommand(b []byte) (command, error) {
 	if err := messages.Unmarshal(b, &a); err != nil || a.TypeURL == "" {
 		return command{}, invalid("not a Flight SQL command; only Flight SQL is supported")
 	}
-	name := path.Ext(a.TypeURL) // the part that starts at the last dot
+	name := path.Ext(a.TypeURL) // the suffix from the last dot onward
 	if name == "" {
 		return command{}, invalid("%q is not a Flight SQL command", a.TypeURL)
 	}

@@ -49,7 +49,7 @@ func (c *client) sessionOf(who session.Caller) *clientSession {
 func (c caller) keepState(state engine.SessionState, definitions *op.Reservation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.connected.Err() != nil { // the connection is closed, so the reset method will not run again
+	if c.connected.Err() != nil { // the connection is closed, so reset() will not run again
 		definitions.Release()
 		return
 	}

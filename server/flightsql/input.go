@@ -42,7 +42,7 @@ func (m *inboundMeter) add(n int) {
 }
 
 // begin records that a call is waiting for a message. The returned context is canceled if the
-// memory budget is exceeded. The caller must call the end method.
+// memory budget is exceeded. The caller must call end() afterward.
 func (m *inboundMeter) begin() context.Context {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -26,7 +26,7 @@ import (
 )
 
 // access is a session.Access that accepts a fixed set of tokens and reports each query's outcome on
-// the ended channel.
+// its "ended" channel.
 type access struct {
 	session.Access
 	tokens []string // if empty, authentication is disabled

@@ -19,7 +19,7 @@ import (
 )
 
 // A result is a running query. Its cursor is owned first by the call that started it, and then by
-// the goroutine that successfully stops the expiry timer.
+// whichever goroutine manages to stop the expiry timer.
 type result struct {
 	*session.Cursor
 	handle  string
@@ -88,8 +88,8 @@ func (s *server) run(ctx context.Context, c caller, text string, h engine.Handle
 	return nil
 }
 
-// find returns the caller's result with the given handle. If its boolean argument is true, it also
-// claims the result for fetching, which can happen only once.
+// find returns the caller's result with the given handle. On request, it also claims the result for
+// fetching. A result can be claimed only once.
 func (s *server) find(c caller, handle string, taken bool) (*result, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -17,8 +17,8 @@ func checkSite(r *http.Request, localOnly bool) error {
 		return value != "" && (err != nil || !strings.EqualFold(from.Host, r.Host))
 	}
 	site := r.Header.Get("Sec-Fetch-Site")
-	// Referer is not checked when tokens are required, because another site has no token and a
-	// proxy may not rewrite the header.
+	// When tokens are required, skip the Referer check. Another site has no token anyway, and a
+	// proxy might not rewrite the header.
 	if site != "" && site != "none" && site != "same-origin" || isForeign("Origin") ||
 		localOnly && isForeign("Referer") {
 		return Refuse(http.StatusForbidden, "cross-site requests are not allowed")

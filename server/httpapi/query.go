@@ -99,8 +99,8 @@ func readQuery(w http.ResponseWriter, r *http.Request, memory *op.Reservation) (
 }
 
 // chooseFormat returns the response format. It uses the format parameter if present, then the first
-// known type in the Accept header, and otherwise JSON Lines. The result named tables reports
-// whether an updating result is sent as complete tables.
+// known type in the Accept header, and otherwise JSON Lines. The "tables" result reports whether an
+// updating result is sent as complete tables.
 func chooseFormat(r *http.Request) (format string, tables bool, err error) {
 	if format := r.URL.Query().Get("format"); format != "" {
 		if format == "arrow" || format == "arrow-tables" {

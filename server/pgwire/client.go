@@ -17,8 +17,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// client holds the state of one client's session. Its methods, except for the interrupt method, are
-// called only from the client's goroutine.
+// client holds the state of one client's session. All of its methods except interrupt() are called
+// only from the client's goroutine.
 type client struct {
 	*connection // the connection's context is the parent of all work for this client
 	server      *server
@@ -35,7 +35,8 @@ type client struct {
 	multiStatement bool // running a multi-statement query, which is an implicit transaction
 	statements     map[string]*prepared
 	portals        map[string]*portal
-	// The actual result columns of queries whose columns differed from the plan, keyed by query.
+	// If a query's result columns differed from its plan, this map holds the actual columns, keyed
+	// by query.
 	actualColumns map[string]types.Schema
 
 	budget      *op.Memory      // process-wide memory budget; may be nil

@@ -201,7 +201,7 @@ func (c *connection) readAll(p []byte) error {
 	return nil
 }
 
-// watch calls the end function if the client disconnects. The caller must call the returned
+// watch calls the given callback if the client disconnects. The caller must call the returned
 // function before reading another message.
 func (c *connection) watch(end context.CancelCauseFunc) (stop func()) {
 	if c.waitUntil(time.Time{}) != nil {

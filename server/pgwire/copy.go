@@ -283,7 +283,7 @@ func (q *copyOut) execute(ctx context.Context, _ delivery) (string, bool, error)
 }
 
 // writer returns a function that appends a row as a CopyData message. In binary format, the
-// function also writes the header before the first row, and then sets *begun.
+// returned function also writes the header before the first row, and records that in *begun.
 func (o *copyOptions) writer(columns types.Schema, begun *bool) writer {
 	var scratch []byte
 	forced := make([]bool, len(columns))

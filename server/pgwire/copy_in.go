@@ -82,12 +82,12 @@ func (q *copyIn) insert(ctx context.Context, name string) error {
 // as its text.
 const maxCopyBatchBytes = 512 << 10
 
-// copiesOfRow is the number of in-memory copies of a row that is being written, namely its fields,
-// its Arrow arrays, and its page before and after compression.
+// copiesOfRow is the number of in-memory copies of a row while it is being written: its fields, its
+// Arrow arrays, and its page before and after compression.
 const copiesOfRow = 5
 
-// receive requests the rows from the client and writes them to the sink that the open function
-// returns.
+// receive requests the rows from the client and writes them to the sink returned by the "open"
+// callback.
 func (q *copyIn) receive(
 	ctx context.Context, columns types.Schema, open func() (connect.Sink, error),
 ) (n int64, err error) {

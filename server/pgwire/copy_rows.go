@@ -96,7 +96,7 @@ func (f *copyFields) fields() [][]byte {
 
 var errLongRow = newError("54000", "", "COPY row exceeds the limit of %d MB", maxMessageBytes>>20)
 
-// readByte reads the next byte of a row. The result named ended is true at the end of the data.
+// readByte reads the next byte of a row. The "ended" result is true at the end of the data.
 func (f *copyFields) readByte() (c byte, ended bool, err error) {
 	if len(f.buffer) > maxMessageBytes {
 		return 0, false, errLongRow

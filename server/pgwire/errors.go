@@ -69,8 +69,8 @@ func (e *sqlError) response(severity string) *pgproto3.ErrorResponse {
 	}
 }
 
-// explain converts err to an sqlError. The from argument is the query that the engine ran, and may
-// be nil.
+// explain converts err to an sqlError. The "from" argument is the query that the engine ran, and
+// may be nil.
 func explain(err error, from *engineText) *sqlError {
 	var known *sqlError
 	var diags *parser.Diagnostics

@@ -99,7 +99,7 @@ func TestIdleCursorUnderPressure(t *testing.T) {
 	}
 }
 
-// All parameters of a long statement are found even though most of its tokens are dropped.
+// All parameters of a long statement must be found, even though most of its tokens are discarded.
 func TestParametersOfLongStatement(t *testing.T) {
 	c := connect(t, serve(t), "")
 	text := "SELECT $1::int" + strings.Repeat(" + 0", 100) + " + len([" + strings.Repeat("1, ", 2000) +

@@ -16,7 +16,7 @@ type plan struct {
 	kind          kind        // properties of the text that the engine runs
 	begin         func(params []parameter) (action, error)
 	exits         bool // the statement is allowed in a failed transaction and ends it
-	describesLate bool // the statement's rows can be described only after the begin function has run
+	describesLate bool // the statement's rows can be described only after its "begin" function has run
 
 	cursor bool // the portal was created by DECLARE
 }

@@ -107,8 +107,8 @@ func TestRecordedStatements(t *testing.T) {
 	}
 }
 
-// refused is the recorded result for a statement that both rainsql and PostgreSQL reject, but with
-// different messages.
+// refused is the placeholder result recorded for a statement that both rainsql and PostgreSQL
+// reject, but with different messages.
 const refused = "refused"
 
 // refusal matches an error line that starts with an SQLSTATE.
@@ -146,7 +146,7 @@ func answerAll(t *testing.T, at string, sent map[string][]string) map[string]str
 	return answers
 }
 
-// askAll is like the ask function but also handles COPY.
+// askAll is like ask() but also handles COPY.
 func askAll(t *testing.T, c *pgconn.PgConn, text string) string {
 	t.Helper()
 	if !strings.HasPrefix(strings.ToUpper(text), "COPY") {

@@ -55,8 +55,8 @@ func (c *client) sessionCommand(w *words) (func() (string, error), error) {
 	return nil, nil
 }
 
-// named parses a name or ALL. It returns a function that calls the first callback for a name, or
-// the second for ALL.
+// named parses a name or the keyword ALL. The returned function calls the first callback if a name
+// was parsed, and the second callback otherwise.
 func (c *client) named(w *words, tag string, one func(string) error, all func()) (func() (string, error), error) {
 	if w.accept("ALL") {
 		return func() (string, error) {

@@ -22,8 +22,8 @@ import (
 const Version = "15.18"
 
 // defaults returns the default values of the PostgreSQL settings that clients query. Clients can
-// change any setting that is not read-only (see fixed), but only rainsql's own settings, TimeZone
-// and statement_timeout have an effect.
+// change any setting that is not read-only (see the "fixed" list), but only rainsql's own settings,
+// TimeZone and statement_timeout have an effect.
 var defaults = sync.OnceValue(func() map[string]string {
 	return map[string]string{
 		"application_name": "", "bytea_output": "hex", "client_encoding": "UTF8", "client_min_messages": "notice",
@@ -123,8 +123,8 @@ func engineDefault(name string) string {
 	return ""
 }
 
-// change sets a setting to value, or to its default if reset is true. If it is a reported setting,
-// the new value is sent to the client.
+// change sets a setting to value, or to its default if the reset flag is set. If it is a reported
+// setting, the new value is sent to the client.
 func (c *client) change(name, value string, reset bool) error {
 	before, _ := c.setting(name)
 	state, changed, err := c.changed(name, value, reset)

@@ -110,8 +110,8 @@ func (c *client) begin(tag string, modes settings) func() (string, error) {
 	}
 }
 
-// end returns a function that executes COMMIT if the keep argument is true, and ROLLBACK otherwise.
-// A failed transaction is always rolled back.
+// end returns a function that executes COMMIT if the "keep" flag is set, and ROLLBACK otherwise. A
+// failed transaction is always rolled back.
 func (c *client) end(keep, chain bool) func() (string, error) {
 	return func() (string, error) {
 		tag := "COMMIT"

@@ -63,7 +63,7 @@ type CursorOptions struct {
 	SplitText bool
 }
 
-// StartCursor calls the run function in a new goroutine, passing it a handler that feeds the
+// StartCursor calls the given function in a new goroutine, passing it a handler that feeds the
 // returned cursor.
 func StartCursor(ctx context.Context, options CursorOptions, run func(context.Context, engine.Handler) error) *Cursor {
 	c := &Cursor{
@@ -115,12 +115,13 @@ func (c *Cursor) RowsWritten() int64 { return c.written }
 const flushDelay = 5 * time.Millisecond
 
 // Next waits until Batch has a row at index Row. At the end of the result, it returns false and the
-// statement's error. If flush is non-nil, it is called when rows are not immediately available.
+// statement's error. If the flush callback is not nil, it is called when rows are not immediately
+// available.
 func (c *Cursor) Next(flush func() error) (bool, error) {
 	if c.Row < c.Batch.Rows {
 		return true, nil
 	}
-	if c.Batch.Rows > 0 { // if the batch is empty, Row may refer to the first spilled batch
+	if c.Batch.Rows > 0 { // with an empty batch, Row may refer to the first spilled batch instead
 		c.releaseBatch()
 		c.Row = 0
 	}

@@ -109,7 +109,7 @@ func (c *Cursor) beginSpill() *spilledRows {
 	s.file, s.err = spill.New()
 	c.idle.spilled = s
 	if c.Row < c.Batch.Rows {
-		_ = s.add(c.Batch) // the read method reports any error; Row now indexes the spilled copy
+		_ = s.add(c.Batch) // read() reports any error; Row now indexes the spilled copy
 	} else {
 		c.Row = 0
 	}

@@ -61,7 +61,8 @@ type savedJob struct {
 }
 
 // saveCluster writes the cluster's settings, tokens and jobs to the backup directory. Only admins
-// can read tokens. For other roles, it omits the tokens and calls the notice function.
+// can read tokens. For other roles, saveCluster omits the tokens and reports that through the
+// notice callback.
 func saveCluster(ctx context.Context, c *client.Client, dir string, made time.Time, notice func(string)) error {
 	saved := clusterBackup{Format: clusterBackupFormat, Made: made.UTC(), Settings: map[string]string{}}
 	resp, err := c.Read(ctx, &api.ReadRequest{What: &api.ReadRequest_Settings{Settings: &api.Nothing{}}})
@@ -264,7 +265,7 @@ func (r clusterRestorer) restoreJob(ctx context.Context, job savedJob, before, n
 	}
 	if err := create(ctx, job.Name, job.Text, job.Params, job.Settings); err != nil {
 		var refusal *state.Refusal
-		if errors.As(err, &refusal) && len(list) > 0 { // keep a later job with this name from adopting the state
+		if errors.As(err, &refusal) && len(list) > 0 { // prevent a later job with this name from adopting the state
 			names := make([]string, len(list))
 			for i, f := range list {
 				names[i] = f.Name

@@ -206,7 +206,7 @@ func (f *Ops) DiskUsage(ctx context.Context, args []string) error {
 // name. Directory names end with /.
 func (f *Ops) sizes(ctx context.Context, pattern string) error {
 	pattern = strings.TrimSuffix(pattern, "/")
-	// this glob also matches everything that the original pattern matches
+	// The "/**" suffix also matches everything that the pattern itself matches.
 	list, err := f.find(ctx, escapeBraces.Replace(pattern)+"/**")
 	if len(list) > 0 {
 		pattern = escapeBraces.Replace(pattern)

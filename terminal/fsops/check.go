@@ -82,7 +82,7 @@ func (f *Ops) checkCluster(ctx context.Context, s *fileStore) error {
 			"add a node", strings.Join(full, ", "))
 	}
 	if n := report.GetSurplus(); n > 0 {
-		f.Out.Noticef("%s stored on substitute nodes, waiting to be copied to the owner nodes",
+		f.Out.Noticef("%s stored temporarily on other nodes, waiting to be copied to the assigned nodes",
 			human.Count(n, "replica"))
 	}
 	if n := report.GetOrphans(); n > 0 {

@@ -28,8 +28,7 @@ type fileStore struct {
 // localNode is the name of the embedded store's only node.
 const localNode = "local"
 
-// with runs the given function on the store, opening the store before the call and closing it
-// afterward.
+// with opens the store, calls the given function with it, and closes it again.
 func (f *Ops) with(ctx context.Context, run func(context.Context, *fileStore) error) (err error) {
 	if f.Cluster != nil {
 		return f.withCluster(ctx, run)

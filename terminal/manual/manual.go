@@ -112,7 +112,7 @@ func (b *topicIndex) addNames(topic int, names []string) {
 }
 
 // preferSections removes a page from the matches for a name if one of the page's sections also
-// matches. A page is always found by its own name.
+// matches. However, a page always remains a match for its own name.
 func (b *topicIndex) preferSections(name string, at []int) []int {
 	return slices.DeleteFunc(slices.Clone(at), func(i int) bool {
 		t := b.topics[i]
@@ -170,8 +170,8 @@ func (b *topicIndex) combine(at []int) Topic {
 	return t
 }
 
-// withUniquePrefix returns the topics for a name if it is the only name that starts with the given
-// words. A single word is not enough to match.
+// withUniquePrefix checks whether exactly one name starts with the given words and, if so, returns
+// that name's topics. The prefix must have more than one word.
 func (b *topicIndex) withUniquePrefix(words string) (at []int) {
 	if !strings.Contains(words, " ") {
 		return nil

@@ -78,8 +78,8 @@ func TestFind(t *testing.T) {
 		{"filter", "FILTER e"},
 		{" Where ", "FILTER e"},
 		{"order by", "NULLs come last"},
-		{"set", "replaces the values of columns"}, // "set" is both a verb …
-		{"set", "memory_limit"},                   // … and a statement
+		{"set", "replaces the values of columns"}, // "set" is a verb
+		{"set", "memory_limit"},                   // "set" is also a statement
 		{"substr", "substring(STRING, INT) -> STRING"},
 		{"count()", "count"},
 		{"'csv';", "delimiter"},

@@ -20,8 +20,8 @@ type verbName struct {
 	also          []string
 }
 
-// allVerbNames returns verbNames plus the remaining soft verbs, which are documented in a section
-// with the same name.
+// allVerbNames returns verbNames plus the remaining verbs with unreserved keywords (soft verbs).
+// Each of those is documented in a section with the verb's name.
 func allVerbNames() []verbName {
 	list := slices.Clone(verbNames)
 	for _, v := range ast.SoftVerbs {

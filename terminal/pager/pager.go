@@ -39,9 +39,9 @@ type Pager struct {
 }
 
 // Start starts a pager on the given screen. It returns nil if no pager is available. The pager is
-// sent SIGTERM when ctx is done. If suspend is non-nil, it is called when the pager takes over the
-// terminal, and the function that it returns is called when the pager exits. The given number of
-// header lines stay visible while scrolling, if the pager supports that.
+// sent SIGTERM when ctx is done. If the suspend callback is not nil, it is called when the pager
+// takes over the terminal, and the function that it returns is called when the pager exits. The
+// given number of header lines stay visible while scrolling, if the pager supports that.
 func Start(ctx context.Context, screen *os.File, suspend func() (done func()), headerLines int) *Pager {
 	line := command()
 	words := strings.Fields(line)

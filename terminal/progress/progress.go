@@ -32,7 +32,7 @@ const redrawInterval = 200 * time.Millisecond
 const eraseLine = "\r\x1b[K"
 
 // Show redraws a status line on w until Close is called. A single background goroutine gets the
-// line by calling the text function. It passes the available width, or 0 if the width is unknown.
+// line from the "text" callback, passing it the available width, or 0 if the width is unknown.
 // Longer lines are truncated. Nothing is written to w after Close returns.
 func Show(w io.Writer, o Options, text func(maxWidth int) string) *Line {
 	l := &Line{w: w, o: o, text: text, stop: make(chan struct{})}

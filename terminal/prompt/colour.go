@@ -65,7 +65,7 @@ func Colour(text string) []editor.Span {
 	return spans
 }
 
-// style returns the style of t. The flag named called specifies whether a parenthesis immediately
+// style returns the style of t. The "called" flag specifies whether a parenthesis immediately
 // follows t.
 func style(t lexer.Token, called bool) string {
 	switch t.Type {

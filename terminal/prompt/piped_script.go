@@ -41,7 +41,7 @@ const (
 	maxUnfinished = 256 << 20 // maximum size of an unterminated statement
 )
 
-// ReadPipe returns a PipedScript for the given input. If the commands argument is true, lines that
+// ReadPipe returns a PipedScript for the given input. If the "commands" flag is set, lines that
 // start with \ are treated as commands. Reading stops when ctx is done, and any blocked read is
 // abandoned.
 func ReadPipe(ctx context.Context, name string, in *os.File, commands bool) *PipedScript {
@@ -188,7 +188,7 @@ type partFinder struct {
 func (f *partFinder) cut(n int) { f.scanned, f.begin = max(0, f.scanned-n), max(0, f.begin-n) }
 
 // find returns the length of the complete statements and commands at the start of text, or 0 if
-// there are none. If the flag named last is set, no more input will arrive and all of text is
+// there are none. If the "last" flag is set, no more input will arrive and all of text is
 // considered complete.
 func (f *partFinder) find(text []byte, last bool) (end int) {
 	if last {

@@ -8,7 +8,7 @@ import (
 	"io"
 )
 
-// Lines runs the prompt without the line editor, reading plain lines. The idle channel receives a
+// Lines runs the prompt without the line editor, reading plain lines. The "idle" channel receives a
 // value for each Ctrl-C pressed while no statement is running. Such a Ctrl-C discards the
 // unfinished input.
 func (s *Shell) Lines(ctx context.Context, idle <-chan struct{}) error {

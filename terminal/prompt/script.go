@@ -13,7 +13,7 @@ import (
 // beginOf returns the position of the start of the named file.
 func beginOf(name string) lexer.Position { return lexer.Position{Filename: name, Line: 1, Column: 1} }
 
-// each splits text into inputs and calls the run function on them in order. The at argument is the
+// each splits text into inputs and passes them to the callback in order. The "at" argument is the
 // position of the text in its script, so that errors report the script's line numbers.
 func (s *Shell) each(
 	ctx context.Context, at lexer.Position, text string,

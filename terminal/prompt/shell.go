@@ -66,7 +66,7 @@ type Shell struct {
 	out          output // set by \o
 	screenFormat string // format to restore when \o is turned off
 	last         string // the last statements, for \watch
-	open         string // the unfinished statement, saved while running a command that was typed in the middle of it
+	open         string // the unfinished statement, saved while a command typed in the middle of it runs
 	edited       string // the text returned by \e
 	depth        int    // nesting depth of \i
 }

@@ -62,7 +62,7 @@ func command(text string) (word, argument string, ok bool) {
 		word, argument = text[:i], strings.TrimSpace(text[i:])
 	}
 	if len(word) > 1 && word[0] == '.' && word[1] >= 'a' && word[1] <= 'z' {
-		return word, argument, true // a dot command from another SQL shell, never a statement
+		return word, argument, true // a dot command from another SQL shell, which is never a statement
 	}
 	if strings.HasPrefix(word, `\`) {
 		if word != `\!` { // users often add a trailing semicolon, which is significant only for \!

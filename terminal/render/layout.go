@@ -40,7 +40,7 @@ func canBeCut(t types.Type) bool {
 // A layout specifies which columns are shown and their widths.
 type layout struct {
 	shown  []int // column indexes; -1 marks the omitted columns
-	widths []int // width of each column in the shown field
+	widths []int // width of each shown column
 }
 
 func (l layout) hasAllColumns() bool { return !slices.Contains(l.shown, -1) }

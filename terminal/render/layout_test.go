@@ -17,7 +17,8 @@ func TestArrange(t *testing.T) {
 	}{
 		{"no bound", []column{number(3, 5), text(6, 300)}, 0, []int{0, 1}, []int{5, 300}},
 		{"just fits", []column{number(3, 5), text(6, 10)}, 22, []int{0, 1}, []int{5, 10}},
-		// The string column gets what is left: 80 - 7 (frame) - 5.
+		// The string column gets the remaining width: 80, minus 7 for the frame and 5 for the
+		// number column.
 		{"text is cut", []column{number(3, 5), text(6, 300)}, 80, []int{0, 1}, []int{5, 68}},
 		// Columns of width 20 and 100 share 60 - 10 - 5 = 45, and the narrow column keeps its
 		// width.

@@ -52,7 +52,7 @@ func (o *Options) linesForRows() int {
 	if o.Height <= 0 {
 		return 0
 	}
-	others := 6 // borders, names, types and footer
+	others := 6 // lines for the borders, names, types and footer
 	if o.Expanded {
 		others = 1
 	}

@@ -211,7 +211,7 @@ func TestManyRows(t *testing.T) {
 	}
 }
 
-// pager is a fake pager that records the table, or declines it if its refuse field is set.
+// pager is a fake pager that records the table, or declines to page if the "refuse" field is set.
 type pager struct {
 	bytes.Buffer
 	refuse bool
@@ -310,7 +310,7 @@ func TestPage(t *testing.T) {
 
 var errLeft = errors.New("left")
 
-// leaving is a pager that exits after reading a given number of bytes.
+// leaving is a fake pager that exits after reading a given number of bytes.
 type leaving struct {
 	pager
 	after int

@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// sectors simulates bad sectors under the blocks that are currently on the disk. All reads of small
+// sectors simulates bad sectors in the blocks that are currently on the disk. All reads of small
 // blocks fail. For large blocks, reads of the data fail, and reads of the footer also fail for
 // every other block. The errors stop once a file is renamed.
 func (s *Server) sectors(t *testing.T, why error) {
@@ -164,7 +164,7 @@ func TestCheckUnreadableDisk(t *testing.T) {
 	})
 }
 
-// TestNoSuccessUnread checks that a replica that cannot be verified is never reported as present.
+// TestNoSuccessUnread checks that an unverifiable replica is never reported as present.
 func TestNoSuccessUnread(t *testing.T) {
 	five(t, func(t *testing.T, c *Cluster) {
 		r := files.NewClusterStore(c.Client(0))

@@ -37,7 +37,7 @@ type reader struct {
 	engine    *engine.Engine
 	session   *engine.Session
 	close     func() error
-	validated atomic.Int64 // number of graphs that were planned from cached files and then ran
+	validated atomic.Int64 // number of graphs planned from cached files that then ran
 	refused   atomic.Int64 // graphs rejected because a cached file had changed
 }
 

@@ -182,7 +182,7 @@ func (s *Server) loop(ctx context.Context, job continuousjobs.Job, tell func(con
 func (s *Server) fatal(err error) {
 	s.mu.Lock()
 	s.exitErr = err
-	s.killed.Add(1) // must happen before the exit is observable
+	s.killed.Add(1) // register the kill before the exit becomes observable
 	s.mu.Unlock()
 	go func() {
 		defer s.killed.Done()

@@ -39,7 +39,7 @@ func (c *Cluster) apart() (leader int, others []int) {
 	return leader, others
 }
 
-// isolate blocks traffic between a server and its peers. If the flag named hears is set, only the
+// isolate blocks traffic between a server and its peers. If the "hears" flag is set, only the
 // server's outgoing traffic is blocked. Clients can still reach every server.
 func (c *Cluster) isolate(lost int, hears bool) {
 	for _, s := range c.Servers {

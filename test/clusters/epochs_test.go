@@ -47,8 +47,8 @@ func queries(epochs *atomic.Int64) continuousjobs.LoopFunc {
 }
 
 // TestEpochs runs a job whose epochs execute queries, while servers are killed and control actions
-// are applied to the job. Each epoch must be committed exactly once and in order. Epochs must be
-// hidden from the query list, except that an explicit request for epochs returns the latest one.
+// are applied to the job. Each epoch must be committed exactly once and in order. Epochs must not
+// appear in the query list by default. An explicit request for epochs must return the latest one.
 func TestEpochs(t *testing.T) {
 	for seed := range *histories {
 		five(t, func(t *testing.T, c *Cluster) {

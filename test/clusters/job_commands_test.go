@@ -18,8 +18,8 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// sumQuery aggregates the file written by the numbers helper. It returns its single row only after
-// reading all of the input.
+// sumQuery aggregates the file written by numbers(). It returns its single row only after reading
+// all of the input.
 const (
 	numbersRows = 20000
 	sumQuery    = "FROM 'numbers.csv'\nAGGREGATE count(*) AS n, sum(n) AS s"

@@ -64,8 +64,8 @@ func (*rows) Commit() error { return nil }
 func (*rows) Abort() error  { return nil }
 func (*rows) Bytes() int64  { return 0 }
 
-// last returns the most recent job. While the server that knows the job is not responding, it
-// returns a nil job, whose status is empty.
+// last returns the most recent job. If the server that knows about the job is not responding, the
+// result is a nil job, whose status is empty.
 func last(t *testing.T, cl *client.Client) *api.JobInfo {
 	t.Helper()
 	list := listJobs(t, cl)
@@ -75,9 +75,9 @@ func last(t *testing.T, cl *client.Client) *api.JobInfo {
 	return list[len(list)-1]
 }
 
-// untilAlive waits until gossip shows that the newly started server and all other servers see each
-// other as alive. This can happen after the server reports ready. Until then, a job may get no
-// slots on the server or may need a second attempt.
+// untilAlive waits until the newly started server and all other servers see each other as alive
+// through gossip. That may happen only after the server reports that it is ready. Until then, a job
+// may get no slots on the server or may need a second attempt.
 func (c *Cluster) untilAlive(started *Server) {
 	c.t.Helper()
 	nodes := &api.ReadRequest{Local: true, What: &api.ReadRequest_Nodes{Nodes: &api.Nothing{}}}

@@ -117,7 +117,7 @@ func TestFailedSinkLeavesNothing(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		numbers(t, c)
 		(<-ask(t, c, 0, 6, sumQuery)).want(t, sumAnswer, "")
-		time.Sleep(files.PinDuration) // a leader deletes nothing for this long after a file is first opened
+		time.Sleep(files.PinDuration) // after a file is first opened, a leader deletes nothing for this long
 		c.slowScans(30 * time.Millisecond)
 		failed := ask(t, c, 0, 6, "FROM 'numbers.csv' TRANSFORM n, word, 1 // (n - 19000) AS m INTO 'out.csv'")
 		c.WaitUntil("it has written something", time.Minute, func() bool { return c.strays() > 0 })

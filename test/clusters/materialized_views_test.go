@@ -123,8 +123,9 @@ func TestMaterializedViews(t *testing.T) {
 	})
 }
 
-// TestViewFollowerFallsBehind pauses a job that follows a view until the changes that it has missed
-// are merged and removed. Meanwhile, each read of the view must see a single epoch.
+// TestViewFollowerFallsBehind pauses a job that follows a view. The job stays paused until the
+// changes that it missed have been merged and removed. Meanwhile, each read of the view must see
+// the state of a single epoch.
 func TestViewFollowerFallsBehind(t *testing.T) {
 	withViews(t, func(t *testing.T, _ *Cluster, v viewClient) {
 		v.add("k,n\n0,0\n")

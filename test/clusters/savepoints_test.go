@@ -2,7 +2,7 @@ package clusters
 
 import "testing"
 
-// A job that is restored on a cluster has the state and the read positions of its savepoint.
+// A job restored on a cluster resumes with the state and read positions of its savepoint.
 func TestSavepointOnCluster(t *testing.T) {
 	withViews(t, func(_ *testing.T, _ *Cluster, v viewClient) {
 		v.add("k,n\na,1\nb,2\n")
@@ -11,7 +11,7 @@ func TestSavepointOnCluster(t *testing.T) {
 		v.run("CREATE SAVEPOINT 'saved/' FOR JOB j; DROP JOB j")
 		v.add("a,10\nb,3\n")
 
-		// The filter applies only to the rows after the savepoint.
+		// The new filter applies only to rows that arrive after the savepoint.
 		v.run("CREATE JOB k FROM SAVEPOINT 'saved/' AS FROM 'in.csv' FOLLOW FILTER n > 5 " +
 			"AGGREGATE sum(n) AS total BY k INTO 'k.csv'")
 		v.await("FROM 'k.csv' SORT k", "k,total a,11 b,2")

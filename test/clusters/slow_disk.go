@@ -128,7 +128,8 @@ func (o slowOpener) Abort() error {
 	return o.Opener.Abort()
 }
 
-// faulty is a special scan delay that makes each part of a query panic during cleanup.
+// faulty is a sentinel value for the scan delay that makes each part of a query panic during
+// cleanup.
 const faulty = -1
 
 type slowSource struct {

@@ -8,7 +8,7 @@ import (
 )
 
 // TestSpread checks that NotifyFollowers makes followers apply the latest change well before they
-// otherwise would. It must not append to the log if nothing has changed.
+// otherwise would. NotifyFollowers must not append to the log if nothing has changed.
 func TestSpread(t *testing.T) {
 	three(t, func(t *testing.T, c *Cluster) {
 		leader := c.Leader()

@@ -157,7 +157,7 @@ func (d *Disk) FlipBit(name string, bit int64) error {
 }
 
 // do assigns a number to an operation, calls the hook, and applies the resulting fault. For a torn
-// write, it calls the tear function instead of the run function.
+// write, it calls the "tear" callback instead of the "run" callback.
 func (d *Disk) do(op Op, run func() error, tear func(n int) error) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -53,8 +53,9 @@ func content(t *testing.T, d *Disk, name string) string {
 
 func TestLossOfPower(t *testing.T) {
 	d := New()
-	// File a is synced along with its directory and then modified. File b is synced, but its
-	// directory entry is not. Only the directory entry of c is synced. File e is renamed.
+	// File "a" is synced along with its directory and then modified. File "b" is synced, but its
+	// directory entry is not. For file "c", only the directory entry is synced. File "e" is
+	// renamed.
 	a := create(t, d, "a", "old")
 	e := create(t, d, "e", "e")
 	create(t, d, "c", "lost")

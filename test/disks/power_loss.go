@@ -37,7 +37,7 @@ func (d *Disk) Restart(keepUnsynced bool, seed uint64) *Disk {
 	return next
 }
 
-// copyTo copies the complete state of d to the next disk, including unsynced changes.
+// copyTo copies the complete state of d to the restarted disk, including unsynced changes.
 func (d *Disk) copyTo(next *Disk) {
 	clones := map[*inode]*inode{}
 	clone := func(t tree) tree {
@@ -63,7 +63,7 @@ func (d *Disk) copyTo(next *Disk) {
 	}
 }
 
-// copyDurableTo copies the contents that survive a power failure to the next disk.
+// copyDurableTo copies the contents that survive a power failure to the restarted disk.
 func (d *Disk) copyDurableTo(next *Disk, seed uint64) {
 	names := maps.Clone(d.durable)
 	rnd := rand.New(rand.NewPCG(seed, 0))

@@ -59,8 +59,8 @@ func clear(t *testing.T, s *sdfs.Store) {
 // unlocal rewrites local paths in a script or its output to paths in the file store.
 var unlocal = strings.NewReplacer("./", "")
 
-// unplaced matches the position and the source excerpt in an error message, both of which change
-// when "./" is removed from a path.
+// unplaced is a regular expression that matches the position and the source excerpt in an error
+// message, both of which change when "./" is removed from a path.
 var unplaced = regexp.MustCompile(`(?m)^test\.rql:\d+:\d+|^ *\d* \|.*\n`)
 
 // ofPlaces reports whether a block cannot run on the simulated cluster. There are three possible

@@ -14,9 +14,9 @@ import (
 
 // A rowPattern is a random pattern over the variables A, B and C.
 type rowPattern struct {
-	text     string // valid in PATTERN, and as a regular expression once the spaces are removed
+	text     string // valid as a PATTERN and, with spaces removed, as a regular expression
 	nullable bool
-	// match is a naive matcher. It extends the labels in every possible way, in order of
+	// match is a naive matcher. It extends the string of labels in every possible way, in order of
 	// preference, until the continuation returns true.
 	match func(labels string, accepts, then func(string) bool) bool
 }
@@ -35,7 +35,7 @@ func randomPattern(r *rand.Rand, depth int) rowPattern {
 			func(l string, accepts, then func(string) bool) bool {
 				return x.match(l, accepts, then) || y.match(l, accepts, then)
 			}}
-	case kind < 3 || x.nullable: // engines disagree about repetitions that can be empty
+	case kind < 3 || x.nullable: // engines disagree about repeating a pattern that can match no rows
 		return rowPattern{x.text + " " + y.text, x.nullable && y.nullable,
 			func(l string, accepts, then func(string) bool) bool {
 				return x.match(l, accepts, func(l string) bool { return y.match(l, accepts, then) })
@@ -81,7 +81,8 @@ func randomPartitions(r *rand.Rand, rows, values int) [][]int {
 	return partitions
 }
 
-// checkMatches compares a query with find, which returns the labels of the match at a given row.
+// checkMatches compares a query's matches with those of a reference implementation. The find
+// callback returns the labels of the match that starts at a given row.
 func checkMatches(
 	t *testing.T, r *rand.Rand, partitions [][]int, clauses string, find func(values []int, start int) (string, bool),
 ) {
@@ -118,8 +119,8 @@ func checkMatches(
 // declareAll makes every variable appear in a pattern, without changing its matches.
 const declareAll = " (A B C){0}"
 
-// TestMatchAgreesWithRegexp treats each value as a set of variables, which a regular expression
-// expresses as character classes.
+// TestMatchAgreesWithRegexp compares MATCH_RECOGNIZE with package regexp. Each value satisfies a
+// fixed set of variables, so each variable corresponds to a character class.
 func TestMatchAgreesWithRegexp(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	classes := strings.NewReplacer("A", "[1357]", "B", "[2367]", "C", "[4567]", " ", "")
@@ -142,7 +143,8 @@ func TestMatchAgreesWithRegexp(t *testing.T) {
 	}
 }
 
-// A matchSoFar is the input of a condition. The last label belongs to the row being tested.
+// A matchSoFar is the partial match that a condition is evaluated on. The last label belongs to the
+// row being tested.
 type matchSoFar struct {
 	values []int // the values of the partition's rows
 	start  int

@@ -340,7 +340,7 @@ func (r *reference) over() (out []refRow) {
 	return out
 }
 
-// A refFilter is an extra join condition or a filter after the join. Its keeps function receives
+// A refFilter is an extra join condition or a filter after the join. Its "keeps" function receives
 // the IDs of both rows, with nil for a missing row.
 type refFilter struct {
 	on, behind string

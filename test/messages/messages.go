@@ -12,10 +12,10 @@ import (
 	"testing"
 )
 
-// Damage corrupts each part of a message in turn. It tests one in every n variants, where n is the
-// step argument. The function argument must decode a message and encode it again. If that function
-// accepts a message, the round trip must preserve the message. Damage returns the number of
-// rejected and accepted variants.
+// Damage corrupts each part of a message in turn. It tests every nth variant, where n is the step
+// argument. The callback must decode a message and encode it again. If the callback accepts a
+// message, the round trip must preserve the message. Damage returns the number of rejected and
+// accepted variants.
 func Damage(t *testing.T, wire []byte, step int, again func([]byte) ([]byte, error)) (refused, taken int) {
 	t.Helper()
 	in := json.NewDecoder(bytes.NewReader(wire))

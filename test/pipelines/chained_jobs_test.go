@@ -2,7 +2,8 @@ package pipelines
 
 import "testing"
 
-// A job that follows the output of another job may start when that output has only a header.
+// A job that follows another job's output must work even if it starts while that output has only a
+// header.
 func TestJobWaitsForFirstRow(t *testing.T) {
 	t.Parallel()
 	u, _ := newCluster(t, 1, nil)
@@ -10,5 +11,5 @@ func TestJobWaitsForFirstRow(t *testing.T) {
 	u.run("CREATE JOB largest AS FROM 'numbers.csv' FOLLOW AGGREGATE max(n) AS n INTO 'largest.csv'")
 	u.awaitOutput("job show largest", "waiting")
 	u.run("FROM (VALUES (9), (10)) AS t(n) INTO 'numbers.csv' (mode = 'append')")
-	u.awaitRows("FROM 'largest.csv'", "10") // as strings, 9 would be larger
+	u.awaitRows("FROM 'largest.csv'", "10") // if compared as strings, 9 would be larger than 10
 }

@@ -21,16 +21,16 @@ import (
 
 var chaos = flag.Duration("chaos", 0, "how long TestChaos kills processes; 0 skips it")
 
-// The load of TestChaos. Each source receives 5,000 rows per second.
+// These constants define the load in TestChaos. Each source receives 5,000 rows per second.
 const (
 	loadInterval = 100 * time.Millisecond
 	rowsPerTick  = 500
 	customers    = 1000
 )
 
-// TestChaos runs jobs between a real broker and a real database, while it kills the servers, the
-// leader, the broker and the database at random. The targets must then equal the bounded answers,
-// which PostgreSQL and this test compute from the final contents of the sources.
+// TestChaos runs jobs between a real broker and a real database while it kills the servers, the
+// leader, the broker and the database at random. At the end, the targets must match the results
+// that PostgreSQL and this test compute from the final contents of the sources.
 func TestChaos(t *testing.T) {
 	if *chaos == 0 || services.KafkaJars() == "" {
 		t.Skip("make pipelines-chaos runs this test")
@@ -97,7 +97,8 @@ func TestChaos(t *testing.T) {
 	await(t, "0\n", func() string { return db.Run(t, "SELECT count(*) FROM pg_replication_slots") })
 }
 
-// runLoad calls a function for each tick. It retries after an error, and then catches up.
+// runLoad calls a function once per tick. After an error, it retries and then catches up on the
+// missed ticks.
 func runLoad(t *testing.T, ticks int, send func(tick int) error) {
 	began := time.Now()
 	for tick := 0; tick < ticks && t.Context().Err() == nil; {
@@ -113,12 +114,13 @@ func runLoad(t *testing.T, ticks int, send func(tick int) error) {
 func produceOrders(t *testing.T, producer *kgo.Client, tick int) error {
 	for id := tick * rowsPerTick; id < (tick+1)*rowsPerTick; id++ {
 		value := fmt.Appendf(nil, `{"id":%d,"customer":%d,"amount":%d}`, id, rand.IntN(customers), rand.IntN(1000))
-		producer.Produce(t.Context(), &kgo.Record{Partition: int32(id % 4), Value: value}, nil) // retried by the client
+		// the Kafka client retries on failure
+		producer.Produce(t.Context(), &kgo.Record{Partition: int32(id % 4), Value: value}, nil)
 	}
 	return nil
 }
 
-// changeStock updates 400 rows, and deletes and inserts 50 rows each.
+// changeStock deletes 50 rows, inserts 50 rows and updates 400 rows.
 func changeStock(db *services.Postgres, tick int) error {
 	_, err := db.Try(fmt.Sprintf(`DELETE FROM stock WHERE id BETWEEN %[1]d AND %[1]d + 49;
 		INSERT INTO stock SELECT i, i %% 100, 1 FROM generate_series(%[1]d + 50000, %[1]d + 50049) i ON CONFLICT DO NOTHING;

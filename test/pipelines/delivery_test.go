@@ -17,7 +17,7 @@ import (
 	"github.com/rainsql/rainsql/test/services"
 )
 
-// A target is a topic or a table that receives a column n.
+// A target is a topic or a table that receives rows with a single column named n.
 type target struct {
 	url     string
 	service interface {
@@ -87,7 +87,7 @@ func TestTargetOutage(t *testing.T) {
 	})
 }
 
-// TestRefusedRows checks that a job can get past a row in its outbox that the target refuses.
+// TestRefusedRows checks that a job can get past a row in its outbox that the target rejects.
 func TestRefusedRows(t *testing.T) {
 	t.Parallel()
 	k, db := services.StartKafka(t), services.StartPostgres(t, "fsync=off")
@@ -131,8 +131,8 @@ func TestSavepoint(t *testing.T) {
 	})
 }
 
-// A replyDropper accepts connections. It closes a connection instead of sending the reply to a
-// commit, until it has done so the given number of times.
+// A replyDropper is a proxy that closes a connection instead of forwarding the reply to a commit.
+// It does so only a given number of times.
 type replyDropper struct {
 	net.Listener
 	isCommit       func(request []byte) bool
@@ -205,7 +205,8 @@ func TestLostCommitReply(t *testing.T) {
 	}
 	t.Run("Kafka", func(t *testing.T) {
 		t.Parallel()
-		// kfake reads the length of a request separately, so the rest starts with its type.
+		// kfake reads a request's length prefix separately, so these bytes start with the request
+		// type.
 		d := newReplyDropper(t, func(request []byte) bool {
 			return bytes.HasPrefix(request, []byte{0, byte(kmsg.EndTxn)})
 		})
@@ -213,7 +214,8 @@ func TestLostCommitReply(t *testing.T) {
 			kfake.ListenFn(func(string, string) (net.Listener, error) { return d, nil }))
 		check(t, err)
 		t.Cleanup(broker.Close)
-		test(t, d, "kafka://"+d.Addr().String()+"/numbers", math.MaxInt32) // the client itself retries for a while
+		// the Kafka client itself retries for a while
+		test(t, d, "kafka://"+d.Addr().String()+"/numbers", math.MaxInt32)
 	})
 	t.Run("PostgreSQL", func(t *testing.T) {
 		t.Parallel()

@@ -60,7 +60,7 @@ func TestKafkaReads(t *testing.T) {
 			send(fmt.Sprintf(`{"n":%d}`, n))
 			check(t, producer.EndTransaction(t.Context(), end))
 		}
-		u.awaitRows("SELECT n, _offset FROM '"+topic+"'", "0,0", "2,4") // the partition ends with a marker
+		u.awaitRows("SELECT n, _offset FROM '"+topic+"'", "0,0", "2,4") // the partition ends with a transaction marker
 		send(`{"n":4}`)
 		k.Produce(t, "transactions", messages(0, `{"n":5}`)...)
 		if out := u.output("-c", "SELECT max(n) FROM '"+topic+"'"); !containsAll(out,
@@ -96,7 +96,8 @@ func TestKafkaReads(t *testing.T) {
 		u.expectError("FROM '"+k.CreateTopic(t, "empty", 1)+"'", "has no messages")
 	})
 
-	// The aborted messages expand beyond the limit of a fetch, and so do the committed ones.
+	// When decompressed, both the aborted and the committed messages exceed the size limit of a
+	// fetch.
 	t.Run("highly compressed messages", func(t *testing.T) {
 		u, topic := owner.in(t), k.CreateTopic(t, "compressed", 1)
 		producer := k.NewClient(t, kgo.TransactionalID("compressor"), kgo.DefaultProduceTopic("compressed"),
@@ -135,7 +136,7 @@ func TestKafkaReads(t *testing.T) {
 		k.Produce(t, "changes", messages(0, `{"op":"t"}`)...)
 		u.expectError("FROM '"+topic+"' (format = 'debezium')", "offset 7", "truncate")
 
-		// Day 20454 is 2026-01-01, and the bytes FE 0C are -500.
+		// Day 20454 is 2026-01-01, and the bytes FE 0C encode -500.
 		topic = k.CreateTopic(t, "typed-changes", 1)
 		k.Produce(t, "typed-changes", &kgo.Record{Key: []byte("1"), Value: []byte(`{"schema":{"type":"struct","fields":[
 			{"field":"after","type":"struct","fields":[{"field":"day","type":"int32","name":"io.debezium.time.Date"},
@@ -200,7 +201,8 @@ const protobufSchema = `syntax = "proto3";
 	message Other { string text = 1; }
 	message Order { int64 id = 1; repeated string tags = 2; State state = 3; enum State { NEW = 0; PAID = 1; } }`
 
-// newRegistry starts a schema registry with the given responses to the paths below /schemas/.
+// newRegistry starts a fake schema registry that serves the given responses for the paths under
+// /schemas/.
 func newRegistry(t *testing.T, schemas map[string]map[string]string) (url string) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var response any = schemas[strings.TrimPrefix(r.URL.Path, "/schemas/")]

@@ -49,7 +49,7 @@ func BenchmarkPostgresToView(b *testing.B) {
 			probe, background := connect(), connect()
 			load.Go(func() {
 				for ticker := time.Tick(20 * time.Millisecond); ctx.Err() == nil; <-ticker {
-					first := 1000*rand.IntN(1000) + 1 + rand.IntN(900) // never customer 0
+					first := 1000*rand.IntN(1000) + 1 + rand.IntN(900) // these updates never touch customer 0
 					background(fmt.Sprintf("UPDATE orders SET amount = amount + 1 WHERE id BETWEEN %d AND %[1]d + 19", first))
 				}
 			})
@@ -69,8 +69,8 @@ func BenchmarkPostgresToView(b *testing.B) {
 				time.Sleep(rand.N(50 * time.Millisecond))
 				began, want := time.Now(), fmt.Sprintln(len(latencies)+1)
 				probe("UPDATE orders SET amount = amount + 1 WHERE id = 0")
-				// Querying in a tight loop would take half of a small machine, so query once per
-				// epoch.
+				// Querying in a tight loop would use half of a small machine's CPU time, so query
+				// once per epoch.
 				for seen := uint64(0); ; time.Sleep(2 * time.Millisecond) {
 					checkpoint, err := store.Stat(ctx, dir+engine.ProgressFile)
 					if check(b, err); checkpoint.Version != seen && total() == want {

@@ -86,7 +86,7 @@ func newCluster(t testing.TB, servers int, allowed []string, secrets ...string) 
 	return u, c
 }
 
-// in returns the same user for a subtest.
+// in returns a copy of the user for use in a subtest.
 func (u user) in(t testing.TB) user {
 	u.t = t
 	return u
@@ -125,7 +125,7 @@ func (u user) run(script string) string {
 	return rows
 }
 
-// rows is like run, but returns the error message if the script fails.
+// rows is like run(), but returns the error message if the script fails.
 func (u user) rows(script string) string {
 	stdout, stderr, err := u.command("-c", script)
 	if err != nil {
@@ -203,7 +203,8 @@ func (u user) pause(job string) {
 // expectNoSecret checks that no file below a directory contains a secret.
 func expectNoSecret(t testing.TB, dir, secret string) {
 	t.Helper()
-	_ = filepath.WalkDir(dir, func(path string, _ fs.DirEntry, _ error) error { // a server may remove files meanwhile
+	// a server may remove files during the walk
+	_ = filepath.WalkDir(dir, func(path string, _ fs.DirEntry, _ error) error {
 		if data, _ := os.ReadFile(path); bytes.Contains(data, []byte(secret)) {
 			t.Errorf("%s contains the secret", path)
 		}
@@ -211,8 +212,8 @@ func expectNoSecret(t testing.TB, dir, secret string) {
 	})
 }
 
-// messages returns records for a partition. Each text is a value, "KEY=VALUE", or "KEY=" for a
-// tombstone.
+// messages returns Kafka records for a partition. Each string is a plain value, "KEY=VALUE", or
+// "KEY=" for a tombstone.
 func messages(partition int32, texts ...string) (records []*kgo.Record) {
 	for _, text := range texts {
 		r := &kgo.Record{Partition: partition, Value: []byte(text)}
@@ -226,7 +227,7 @@ func messages(partition int32, texts ...string) (records []*kgo.Record) {
 	return records
 }
 
-// texts is the inverse of the messages function. It returns one line for each record.
+// texts is the inverse of messages(). It returns one line for each record.
 func texts(records []*kgo.Record) string {
 	var all strings.Builder
 	for _, r := range records {
@@ -238,7 +239,7 @@ func texts(records []*kgo.Record) string {
 	return all.String()
 }
 
-// compacted returns the sorted values that would remain of some records after compaction.
+// compacted returns the sorted values that would remain after log compaction of the given records.
 func compacted(records []*kgo.Record) string {
 	latest := map[string]string{}
 	for _, r := range records {

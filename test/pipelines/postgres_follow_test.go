@@ -32,13 +32,14 @@ func newMirror(u user, db *services.Postgres, name, definition string) mirror {
 	return m
 }
 
-// change runs statements in which $t is the table, and waits until the copy is up to date.
+// change runs statements in which $t stands for the table's name, and waits until the copy is up to
+// date.
 func (m mirror) change(sql string) {
 	m.t.Helper()
 	m.db.Run(m.t, strings.ReplaceAll(sql, "$t", m.name))
 	digest := "SELECT count(*), md5(string_agg(ROW(id, v)::text, '' ORDER BY id)) FROM " + m.name
 	await(m.t, m.db.Run(m.t, digest), func() string {
-		rows, _ := m.db.Try(digest + "_copy") // the job may not have created it yet
+		rows, _ := m.db.Try(digest + "_copy") // the job may not have created the copy yet
 		return rows
 	})
 }
@@ -56,7 +57,7 @@ func TestPostgresFollow(t *testing.T) {
 		m.change("UPDATE $t SET v = (SELECT string_agg(md5(i::text), '') FROM generate_series(1, 1000) i)")
 		m.change("UPDATE $t SET id = id + 10") // PostgreSQL omits the large, unchanged value
 		m.change("INSERT INTO $t VALUES (5, 'lost'); TRUNCATE $t; INSERT INTO $t VALUES (6, 'd'), (7, 'e'); DELETE FROM $t WHERE id = 7")
-		m.change("INSERT INTO $t SELECT i, repeat('x', 1000) FROM generate_series(100, 10000) i") // several epochs
+		m.change("INSERT INTO $t SELECT i, repeat('x', 1000) FROM generate_series(100, 10000) i") // enough data for several epochs
 		m.change("TRUNCATE $t")
 	})
 
@@ -95,7 +96,7 @@ func TestPostgresFollow(t *testing.T) {
 			CREATE TABLE $t_high PARTITION OF $t DEFAULT; ALTER TABLE $t_high REPLICA IDENTITY FULL;
 			INSERT INTO $t VALUES (1, 'a'), (2, 'b'), (11, 'c')`)
 		m.change("UPDATE $t SET id = 12 WHERE id = 1")
-		m.change("TRUNCATE $t_low") // PostgreSQL does not publish this
+		m.change("TRUNCATE $t_low") // PostgreSQL does not publish this change
 	})
 
 	t.Run("duplicate rows in a view", func(t *testing.T) {
@@ -122,7 +123,7 @@ func TestPostgresFollow(t *testing.T) {
 		u.expectError("CREATE JOB j AS FROM '"+db.URL+"/keyed' FOLLOW INTO 'x.csv'",
 			"ALTER TABLE keyed REPLICA IDENTITY FULL")
 		u.expectError("FROM '"+db.URL+"/a_view' FOLLOW", "cannot be followed")
-		u.expectError("FROM '"+db.URL+"' (query = 'SELECT 1') FOLLOW", "a query cannot be followed")
+		u.expectError("FROM '"+db.URL+"' (query = 'SELECT 1') FOLLOW", "FOLLOW cannot be used with the query option")
 	})
 }
 
@@ -136,7 +137,7 @@ func TestReplicationSlot(t *testing.T) {
 	db.Run(t, "CREATE TABLE unrelated AS SELECT md5(i::text) FROM generate_series(1, 30000) i")
 	u.awaitOutput("status", "watched", "can fill the database's disk")
 
-	// The slot must advance even though its table is idle.
+	// The replication slot must advance even though its table is idle.
 	end := strings.TrimSpace(db.Run(t, "SELECT pg_current_wal_flush_lsn()"))
 	u.run("RESUME JOB watched")
 	await(t, "t\n", func() string {
@@ -155,8 +156,8 @@ func TestReplicationSlot(t *testing.T) {
 	await(t, "0\n", slots)
 }
 
-// TestFrozenServer checks that a server that wakes up without a quorum does not recreate the slot
-// of a job that was dropped in the meantime.
+// TestFrozenServer checks that a server that wakes up without a quorum does not recreate the
+// replication slot of a job that was dropped in the meantime.
 func TestFrozenServer(t *testing.T) {
 	t.Parallel()
 	db := services.StartPostgres(t, "fsync=off")
@@ -178,7 +179,7 @@ func TestFrozenServer(t *testing.T) {
 	now := strings.TrimSpace(db.Run(t, "SELECT quote_literal(now())"))
 	driver.Thaw()
 	await(t, "t\n", func() string { return db.Run(t, connections+now) })
-	time.Sleep(time.Second) // time for the wrong behavior; the right one has no visible effect
+	time.Sleep(time.Second) // give a bug time to show; correct behavior has no visible effect
 	if got := slots(); got != "0\n" {
 		t.Errorf("there are %s slots", got)
 	}

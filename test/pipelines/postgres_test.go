@@ -44,7 +44,8 @@ func TestPostgresReadsAndWrites(t *testing.T) {
 		u.expect("SELECT source, text->>'f' FROM './rejected.jsonl'", "public.mixed,NaN")
 	})
 
-	// The updates move rows between the ranges of parallel readers, and keep the total constant.
+	// The updates move rows between the ranges of the parallel readers, but keep the total
+	// constant.
 	t.Run("one snapshot", func(t *testing.T) {
 		u := owner.in(t)
 		db.Run(t, `CREATE TABLE accounts (id int PRIMARY KEY, balance int, padding char(1900) DEFAULT '');

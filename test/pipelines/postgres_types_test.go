@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/test/services"
 )
 
-// typeSamples has values for every built-in type that a table can store and that has a text input.
+// typeSamples has sample values for every built-in PostgreSQL type that can be stored in a table
+// and has a text input format.
 var typeSamples = map[string][]string{
 	"bool": {"t", "f"}, "int2": {"-32768", "32767"}, "int4": {"-2147483648"}, "oid": {"4294967295"},
 	"int8":    {"-9223372036854775808", "9223372036854775807"},

@@ -24,7 +24,8 @@ func (u user) expectMasked(args ...string) {
 	}
 }
 
-// expectMaskedURL uses a URL that contains the password in statements that succeed and that fail.
+// expectMaskedURL runs both successful and failing statements with a URL that contains the
+// password, and checks that the password is masked.
 func (u user) expectMaskedURL(url string) {
 	u.t.Helper()
 	for _, script := range []string{
@@ -41,7 +42,8 @@ func (u user) expectMaskedURL(url string) {
 	expectNoSecret(u.t, filepath.Join(u.home, ".local"), password)
 }
 
-// expectMaskedJob checks everything that a cluster shows and stores about the job "copy".
+// expectMaskedJob checks that the password is masked in everything that a cluster shows and stores
+// about the job "copy".
 func (u user) expectMaskedJob(c *process.Cluster) {
 	u.t.Helper()
 	for _, command := range []string{"status", "jobs", "job show copy", "job show copy --stages", "logs"} {
@@ -53,7 +55,7 @@ func (u user) expectMaskedJob(c *process.Cluster) {
 
 func TestKafkaAuthentication(t *testing.T) {
 	t.Parallel()
-	donor := httptest.NewTLSServer(http.NotFoundHandler()) // provides a certificate for 127.0.0.1
+	donor := httptest.NewTLSServer(http.NotFoundHandler()) // started only to borrow its certificate for 127.0.0.1
 	donor.Close()
 	broker, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.DefaultNumPartitions(1), kfake.EnableSASL(),
 		kfake.Superuser("PLAIN", "app", password), kfake.Superuser("SCRAM-SHA-512", "app", password),

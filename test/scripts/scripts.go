@@ -136,13 +136,13 @@ type call struct {
 }
 
 // eachFails reruns a command and the commands before it, once for each disk operation that the
-// command performs. Each run fails a different operation. Unless the argument named how ends in
-// "once", later operations of the same kind on the same file also fail. The result describes how
-// each run differs from a successful one.
+// command performs. Each run fails a different operation. Unless the "how" argument ends in "once",
+// later operations of the same kind on the same file also fail. The result describes how each run
+// differs from a successful one.
 //
-// If the argument named how ends in "in any order", the output is sorted. This is meant for
-// commands with concurrent operations. Operations on the trash are then ignored, because a
-// background goroutine scans it at unpredictable times.
+// If the "how" argument ends in "in any order", the output is sorted. This is meant for commands
+// with concurrent operations. Operations on the trash are then ignored, because a background
+// goroutine scans it at unpredictable times.
 func eachFails(t *testing.T, before []string, command, how string, start func(*World) Player) []string {
 	fault, ok := failures[how]
 	if !ok {
@@ -242,7 +242,7 @@ func (w *World) do(command string) []string {
 	return out
 }
 
-// run runs a built-in command. The result named known is false for commands that the Player must
+// run runs a built-in command. The "known" result is false for commands that the Player must
 // handle.
 func (w *World) run(verb string, args []string) (known bool, err error) {
 	switch verb {

@@ -17,17 +17,19 @@ import (
 //go:embed kafka.sh
 var kafkaScript string
 
-// KafkaJars returns the directory of a real broker's jars, which RAINSQL_TEST_KAFKA names, or "".
+// KafkaJars returns the directory with the JAR files of a real broker, as given by
+// RAINSQL_TEST_KAFKA, or "" if that variable is not set.
 func KafkaJars() string { return os.Getenv("RAINSQL_TEST_KAFKA") }
 
-// Kafka is a cluster with one broker. The broker is real if KafkaJars is set, and otherwise kfake.
+// Kafka is a cluster with one broker. The broker is real if KafkaJars returns a directory.
+// Otherwise it is the in-process fake, kfake.
 type Kafka struct {
 	Addr  string
-	URL   string // without a topic
+	URL   string // the broker's URL, without a topic
 	Admin *kadm.Client
 
 	t       testing.TB
-	ports   [2]int // for clients and for the controller
+	ports   [2]int // the client port and the controller port
 	process process
 	fake    *kfake.Cluster
 }
@@ -114,7 +116,8 @@ func (k *Kafka) Consume(t testing.TB, topic string) (records []*kgo.Record) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
-	ends, _ := k.Admin.ListCommittedOffsets(ctx, topic) // callers wait for the expected records
+	// ignore errors; callers retry until the expected records appear
+	ends, _ := k.Admin.ListCommittedOffsets(ctx, topic)
 	unread, starts := map[int32]int64{}, map[int32]kgo.Offset{}
 	for id, end := range ends[topic] {
 		if end.Err == nil && end.Offset > 0 {

@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// nobody is the user and group that runs PostgreSQL if the tests run as root, which PostgreSQL
-// refuses.
+// nobody is the user and group that runs PostgreSQL if the tests run as root, because PostgreSQL
+// refuses to run as root.
 const nobody = 65534
 
 // endWithParent returns attributes that kill a child process when the test process exits.
@@ -34,7 +34,7 @@ func killTree(p *os.Process) {
 	children, _ := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", p.Pid))
 	for child := range strings.FieldsSeq(string(children)) {
 		if pid, err := strconv.Atoi(child); err == nil {
-			_ = syscall.Kill(pid, syscall.SIGKILL) // it may have exited
+			_ = syscall.Kill(pid, syscall.SIGKILL) // the process may already have exited
 		}
 	}
 	_ = p.Kill()

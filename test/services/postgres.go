@@ -30,11 +30,11 @@ func PostgresDir(t testing.TB) string {
 	return filepath.Dir(debian[len(debian)-1])
 }
 
-// Postgres is a server that allows logical replication. The superuser "test" needs no password, and
+// Postgres is a server that allows logical replication. The superuser "test" needs no password, but
 // all other users do.
 type Postgres struct {
 	Addr string
-	URL  string // of the database "postgres", for the user "test"
+	URL  string // connects to the database "postgres" as the user "test"
 
 	process process
 	command func() *exec.Cmd

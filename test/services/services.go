@@ -52,8 +52,8 @@ type process struct {
 	exited chan struct{}
 }
 
-// start runs a command until the isReady function succeeds. It runs the command again if it exits,
-// because a server refuses to start while processes from before a crash remain.
+// start runs a command and waits until the isReady callback succeeds. It reruns the command if it
+// exits, because a server refuses to start while processes from before a crash remain.
 func (p *process) start(command func() *exec.Cmd, isReady func() error) {
 	p.t.Helper()
 	path := filepath.Join(p.dir, "output.log")

@@ -50,7 +50,7 @@ type Case struct {
 	Key     string
 	Seed    uint64
 
-	Ordered     bool   // the default comparison also checks the order of the rows
+	Ordered     bool   // makes the default comparison check the row order too
 	Spill       bool   // operators spill whenever they can
 	MemoryLimit string // the stream's memory_limit, or "" for the default
 
@@ -58,8 +58,8 @@ type Case struct {
 
 	Value ValueFunc // by default, the values are formatted as strings
 	// Compare returns an error if the stream's rows differ from those of the bounded query. The
-	// function argument named bounded runs another query over the same sources. If Compare is nil,
-	// the rows must be identical.
+	// "bounded" callback runs another query over the same sources. If Compare is nil, the rows must
+	// be identical.
 	Compare func(got, want Result, bounded func(query string) (Result, error)) error
 }
 
@@ -68,7 +68,7 @@ type Stats struct {
 	Batches, Rows          int // number of comparisons, and total number of rows compared
 	Epochs, Crashes, Edits int
 	Parallel, Spilled      int  // epochs that ran a stateful stage in several tasks, and epochs that spilled
-	Deferred               int  // epochs whose output was correct only after the job had ended or resumed
+	Deferred               int  // epochs whose output became correct only after the job ended or resumed
 	Failed                 bool // the stream and the bounded query failed on the same batch
 }
 
@@ -115,7 +115,7 @@ type run struct {
 	rng                     *rand.Rand
 	streamLets, boundedLets string
 	toDirectory             bool
-	edits                   int // number of edits to the query; they keep its meaning but force a rebuild of its states
+	edits                   int // number of edits to the query; each keeps its meaning but forces a state rebuild
 	refusesEdits            bool
 
 	steps       []int // the last step of each source

@@ -77,7 +77,7 @@ func valueText(column arrow.Array, row int) any {
 	return fmt.Sprintf("%q", column.ValueStr(row))
 }
 
-// query runs a bounded query. If the value function is nil, the values are formatted as strings.
+// query runs a bounded query. If the ValueFunc is nil, the values are formatted as strings.
 func (w *workspace) query(text string, value ValueFunc) (Result, error) {
 	c := &collector{value: value}
 	if value == nil {

@@ -60,9 +60,10 @@ type response struct {
 	continues uint32
 }
 
-// Run executes the run function in a new goroutine and calls the fail callback before each of its
-// file system calls. A nonzero result makes the system call fail with that error. The argument n
-// numbers the calls, starting at 1. Sync calls are not executed, because tests do not need them.
+// Run executes a function in a new goroutine and calls the "fail" callback before each of that
+// function's file system calls. If the callback returns a nonzero error number, the system call
+// fails with it. The callback's argument n numbers the calls, starting at 1. Sync calls are not
+// executed, because tests do not need them.
 func Run(t testing.TB, fail func(n int, name string) syscall.Errno, run func()) {
 	t.Helper()
 	type started struct {

@@ -103,8 +103,8 @@ func (t *Terminal) Signal(sig os.Signal) error { return t.cmd.Process.Signal(sig
 // Patience is the timeout for Wait and Close. It is much longer than they normally need.
 const Patience = 30 * time.Second
 
-// Wait waits until ok returns true for the screen. On failure, the error includes the screen's
-// contents.
+// Wait waits until the given predicate returns true for the screen. On failure, the error includes
+// the screen's contents.
 func (t *Terminal) Wait(what string, ok func(screen string) bool) error {
 	deadline := time.NewTimer(Patience)
 	defer deadline.Stop()

@@ -49,7 +49,7 @@ func (l *setShipper) nextBatch(ctx context.Context) (*batch, error) {
 	b := &batch{files: map[string][]byte{}}
 	now := time.Now()
 	l.waiting = false
-	logs := map[string]bool{} // logs with an unfinished file, whose later files must wait
+	logs := map[string]bool{} // logs that have an unfinished file; their later files must wait
 	for _, src := range l.sources {
 		if b.isFull() {
 			break
@@ -142,8 +142,8 @@ func (l *setShipper) addLines(ctx context.Context, src *source, b *batch, now ti
 	return nil
 }
 
-// lineTime returns a line's own timestamp if it is plausible, and otherwise the timestamp of the
-// previous line.
+// lineTime returns a line's own timestamp if that timestamp is plausible. Otherwise it returns the
+// timestamp of the previous line.
 func (p *logPosition) lineTime(written, now time.Time) time.Time {
 	if written.After(now.Add(24*time.Hour)) || written.Year() < 1990 {
 		written = time.Time{}
@@ -159,8 +159,8 @@ func (p *logPosition) lineTime(written, now time.Time) time.Time {
 	return written
 }
 
-// targetFor returns the destination file for a line. It uses the daily file until that is full,
-// then the hourly file, and then the ten-minute file.
+// targetFor returns the destination file for a line. It uses the daily file until that file is
+// full, then the hourly file, and then the ten-minute file.
 func (l *setShipper) targetFor(ctx context.Context, log string, at time.Time) (t targetFile) {
 	l.loadSizes(ctx, shippedlogs.LogFolder(l.shipper.cfg.Node, log))
 	for _, span := range shippedlogs.Spans {

@@ -3,11 +3,11 @@
 //
 // The files that match one pattern form a set. Each set has a loop that follows its files and
 // splits new data into batches of complete lines. Each batch is committed atomically with the
-// files' read positions, from which the loop resumes after a crash.
+// files' read positions. After a crash, the loop resumes from those positions.
 //
 // Lines are lost only if they can no longer be read. This happens if a file is truncated or removed
-// while the server is down, or if it is rotated by copying and then truncating it, which loses the
-// lines written between those two steps.
+// while the server is down, or if it is rotated by copying and then truncating it. The latter loses
+// the lines that are written between the two steps.
 //
 // # Storage layout
 //

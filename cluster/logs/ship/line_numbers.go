@@ -44,16 +44,17 @@ func (l *setShipper) logPath(f follow.File, at logPosition) string {
 	return own
 }
 
-// A new file waits for the older files of its log to be shipped first, because compressed files and
-// partial last lines are listed late. These constants are the timeout and the polling interval for
-// that wait.
+// A new file is not shipped until the older files of the same log have been shipped. The wait is
+// needed because compressed files and partial last lines are detected late. These constants are the
+// timeout and the polling interval for that wait.
 const (
 	maxNumberWait      = 10 * time.Second
 	numberPollInterval = 100 * time.Millisecond
 )
 
 // prepareNumbering determines the last line number of a source's log. It reports whether the
-// source's lines can be numbered, which requires that all earlier lines have been numbered.
+// source's lines can be numbered yet, which is the case once all earlier lines of the log have been
+// numbered.
 func (l *setShipper) prepareNumbering(ctx context.Context, src *source, now time.Time) bool {
 	n, known := l.position.Numbers[src.log]
 	at := l.position.Logs[src.file.ID]
@@ -86,8 +87,8 @@ const (
 
 // lastNumber returns the highest line number that the store has for a log, or 0 if the log has no
 // lines. The last row of each file normally has the highest number. Earlier releases restarted the
-// numbering after each rotation, so all rows are scanned if the restarted flag is set. For a very
-// large log, an upper bound is returned instead.
+// numbering after each rotation, so all rows are scanned if the flag named restarted is set. For a
+// very large log, an upper bound is returned instead.
 func lastNumber(ctx context.Context, store *sdfs.Store, dir string, restarted bool) (last int64, err error) {
 	files, err := store.List(ctx, dir+"*")
 	if err != nil {
@@ -118,8 +119,8 @@ func lastNumber(ctx context.Context, store *sdfs.Store, dir string, restarted bo
 	return last, nil
 }
 
-// highestNumber returns the highest line number among the rows of a file that start after the given
-// offset, or among all rows if the offset is 0. It returns 0 if there are no such rows.
+// highestNumber scans the rows of a file that start after the given offset, or all rows if the
+// offset is 0, and returns the highest line number. It returns 0 if there are no such rows.
 func highestNumber(ctx context.Context, store *sdfs.Store, name string, from int64) (highest int64, err error) {
 	f, err := store.OpenFile(ctx, name)
 	if err != nil {

@@ -23,8 +23,8 @@ func (s *scene) pack(name, text string) {
 	s.write(name, b.String())
 }
 
-// TestHistory checks that files rotated before the first start are attributed to the live file,
-// oldest first, and that other files keep their names.
+// TestHistory checks that files that were rotated before the shipper first started are shipped
+// under the live file's name, oldest first, and that other files keep their own names.
 func TestHistory(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "*")
@@ -63,8 +63,8 @@ func TestNumbersFromStore(t *testing.T) {
 	s.until("a.log:1:one", "a.log:2:two", "a.log:3:one", "a.log:4:two") // the whole file is shipped a second time
 }
 
-// TestEarlierPosition checks that shipping resumes from a position written by a release that
-// numbered each file from 1.
+// TestEarlierPosition checks that shipping resumes from a position that an earlier release wrote.
+// That release numbered the lines of each file from 1.
 func TestEarlierPosition(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "*")
@@ -74,7 +74,7 @@ func TestEarlierPosition(t *testing.T) {
 	s.write("a.log", "one\n")
 	l := s.loop()
 	s.must(l.findNewText(t.Context()))
-	for _, src := range l.sources { // use each file's own name, as that release did
+	for _, src := range l.sources { // use each file's own name, as the earlier release did
 		src.log = shippedlogs.LogPath(src.file.Name)
 		l.position.Numbers[src.log] = 0
 	}

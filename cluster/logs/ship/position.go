@@ -29,11 +29,11 @@ type position struct {
 	Numbers map[string]int64
 }
 
-// logPosition is the part of a file's position that package follow does not track.
+// logPosition holds the details of a file's read position that package follow does not track.
 type logPosition struct {
 	Log      string `json:",omitempty"` // the log that the file belongs to, as a path in the store
 	Lines    int64  // number of the last shipped line
-	Last     int64  `json:",omitempty"` // timestamp of the last line that had one, in microseconds
+	Last     int64  `json:",omitempty"` // the most recent timestamp found in a line, in microseconds
 	Unpacked int64  `json:",omitempty"` // decompressed bytes read from an unfinished compressed file
 }
 
@@ -93,7 +93,7 @@ func (l *setShipper) addPosition(b *batch) error {
 	p.Format, p.Node, p.Batch, p.Pattern, p.Keep = positionFormat, l.shipper.cfg.Self, b.number,
 		l.set().Pattern, l.set().Keep
 	p.Follow = l.follower.State()
-	// The line numbers of logs that are dropped here can be recovered from the store.
+	// It is safe to drop a log here, because its line number can be recovered from the store.
 	known, numbers := make(map[uint64]logPosition, len(p.Follow.Files)), map[string]int64{}
 	for _, f := range p.Follow.Files {
 		if log, ok := p.Logs[f.ID]; ok {

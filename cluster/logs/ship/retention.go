@@ -71,7 +71,7 @@ func (s *Shipper) removeExpired(ctx context.Context, now time.Time) error {
 }
 
 // expiredFiles returns the files that exceed the age or size limit of their set. A log that no
-// longer matches any pattern uses the limits of the last set.
+// longer matches any pattern uses the limits of the last configured set.
 func expiredFiles(files []sdfs.FileInfo, sets map[string][]Set, now time.Time) (names []string) {
 	type file struct {
 		shippedlogs.File

@@ -18,8 +18,8 @@ import (
 	"github.com/rainsql/rainsql/internal/human"
 )
 
-// setShipper ships the files of one set. Except for the backlog field, its fields are used only by
-// its own goroutine.
+// setShipper ships the files of one set. Its fields are accessed only by its own goroutine, except
+// for the backlog field.
 type setShipper struct {
 	shipper *Shipper
 	index   int // index into Config.Sets
@@ -35,7 +35,7 @@ type setShipper struct {
 	// loaded, the log's directory is added as a key too.
 	sizes   map[string]int64
 	pending *batch // batch that may not be committed yet
-	waiting bool   // a source is waiting for something other than new lines
+	waiting bool   // set if a source is waiting for something other than new lines
 }
 
 func (l *setShipper) set() Set { return l.shipper.cfg.Sets[l.index] }
@@ -108,9 +108,9 @@ func (l *setShipper) resume(ctx context.Context) (bool, error) {
 // available for queries. The pause never exceeds Config.Interval.
 const pauseFactor = 5
 
-// maxBusyWait is the longest that a batch is delayed for running queries, and busyPollInterval is
-// how often the shipper checks for such queries. With one 4 MB batch per wait, shipping still keeps
-// up with 10,000 lines per second.
+// maxBusyWait is the longest time that a batch is delayed while queries are running, and
+// busyPollInterval is how often the shipper checks for such queries. With one 4 MB batch per wait,
+// shipping still keeps up with 10,000 lines per second.
 const (
 	maxBusyWait      = 2 * time.Second
 	busyPollInterval = 50 * time.Millisecond
@@ -139,7 +139,7 @@ func (l *setShipper) shipBatches(ctx context.Context) error {
 			_ = l.follower.Wait(ctx, wait) // the loop condition checks ctx
 			continue
 		}
-		// Limit writes of the position file to 1 MB/s. Each batch rewrites that file, and it is
+		// Limit writes of the position file to 1 MB/s. Each batch rewrites that file, which is
 		// large if there are thousands of logs.
 		full, position := l.pending.isFull(), time.Duration(len(l.pending.position))
 		switch err := l.commit(ctx); {

@@ -20,14 +20,14 @@ type Config struct {
 	Files *sdfs.Store
 	// WaitReady blocks until the store is writable. The default returns immediately.
 	WaitReady func(ctx context.Context) error
-	// IsBusy reports whether queries are running on this server. If so, the batch after a full
-	// batch is delayed by up to two seconds. The default returns false.
+	// IsBusy reports whether queries are running on this server. If so, the shipper waits up to two
+	// seconds after a full batch before it ships the next one. The default returns false.
 	IsBusy func() bool
 	// IsAlive reports whether the server with the given ID is running. If two servers have the same
 	// name, the second does not ship while the first is running.
 	IsAlive func(id string) bool
-	// MaxBacklog limits the number of bytes waiting to be shipped. Beyond this limit, files that
-	// were removed from disk are abandoned, because keeping them open uses disk space that no
+	// MaxBacklog limits the number of bytes waiting to be shipped. Beyond this limit, the shipper
+	// abandons files that have been deleted. Keeping such files open uses disk space that no
 	// directory listing shows.
 	MaxBacklog int64
 	Logger     *zap.Logger
@@ -49,7 +49,7 @@ type Set struct {
 // Retention limits how long the lines of a set stay in the store. Zero values mean no limit.
 type Retention struct {
 	Age   time.Duration `json:",omitempty"`
-	Bytes int64         `json:",omitempty"` // per server
+	Bytes int64         `json:",omitempty"` // size limit per server
 }
 
 // A Shipper ships logs in the background until it is closed.

@@ -250,8 +250,8 @@ func TestTwoShip(t *testing.T) {
 	s.until("a.log:1:one")
 }
 
-// TestPacked checks that compressed logs are decompressed, and that a shipped log is not shipped
-// again after it is compressed.
+// TestPacked checks that compressed logs are decompressed, and that compressing a log that has
+// already been shipped does not cause it to be shipped again.
 func TestPacked(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "a.log*")
@@ -327,8 +327,8 @@ func atoi(t *testing.T, text string) int {
 	return n
 }
 
-// TestTold checks that lost data is counted, whether it was lost to copy-and-truncate rotation or
-// to the backlog limit.
+// TestTold checks that lost data is counted, whether the cause is copy-and-truncate rotation or the
+// backlog limit.
 func TestTold(t *testing.T) {
 	t.Parallel()
 	s := newScene(t, "*.log")

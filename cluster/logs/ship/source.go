@@ -29,7 +29,7 @@ type source struct {
 	long []byte // holds a line that exceeds the reader's buffer
 }
 
-// open positions s.text at the next line. For a compressed file, the unpacked argument is the
+// open positions s.text at the next line. For a compressed file, the argument named unpacked is the
 // number of decompressed bytes to skip.
 func (s *source) open(unpacked int64) error {
 	if s.text != nil && compressionSuffix(s.file.Name) != "" {
@@ -77,8 +77,8 @@ type damagedFileError struct{ error }
 func (d *damagedFileError) Unwrap() error { return d.error }
 
 // nextLine returns the next line without its line ending, and the number of bytes consumed. The
-// line is valid until the next call. At the end of the file, nextLine returns io.EOF. It also does
-// so at a partial last line, which may be completed later.
+// line is valid until the next call. nextLine returns io.EOF at the end of the file, and also at a
+// partial last line, which may be completed later.
 func (s *source) nextLine() (line []byte, size int64, err error) {
 	s.long = s.long[:0]
 	for {

@@ -3,7 +3,7 @@
 //
 // # Job history
 //
-// A gateway keeps the task details of its last 100 jobs until it stops. Once they are gone,
+// A gateway keeps the task details of its last 100 jobs until it stops. Once the details are gone,
 // 'rainsql job show' prints fewer details, along with a note. Times come from each server's own
 // clock.
 //

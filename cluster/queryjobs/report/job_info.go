@@ -10,9 +10,9 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// JobInfos returns either one job in full, or all jobs in submission order. In a list, strings are
-// shortened to one line so that 2,000 jobs fit in a message. Epochs are listed only if the request
-// selects a continuous job.
+// JobInfos returns either one job in full, or all jobs in submission order. When all jobs are
+// listed, strings are shortened to one line so that 2,000 jobs fit in a message. Epochs are listed
+// only if the request selects a continuous job.
 func JobInfos(s *state.State, query *api.JobQuery) []*api.JobInfo {
 	if id := query.GetId(); id != 0 {
 		j, ok := s.Job(id)

@@ -13,7 +13,8 @@ import (
 )
 
 // TestInfosFit checks that the longest possible job list uses at most a tenth of the message size
-// limit, even with long queries, and that a single job is returned in full.
+// limit, even with long queries. It also checks that a request for a single job returns the job in
+// full.
 func TestInfosFit(t *testing.T) {
 	s := state.New()
 	index := uint64(0)

@@ -3,8 +3,8 @@ package report
 import "strings"
 
 // DisplayReason returns the reason why a job failed or restarted, worded for users. The cluster
-// state stores some reasons as the first releases worded them, because that wording is part of the
-// protocol and cannot change.
+// state stores some reasons in the wording of the first releases, because that wording is part of
+// the protocol and cannot change.
 func DisplayReason(reason string) string { return releasedReasons.Replace(reason) }
 
 var releasedReasons = strings.NewReplacer(

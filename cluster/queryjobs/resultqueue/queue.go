@@ -78,10 +78,10 @@ type Queue struct {
 	changed  chan struct{} // closed at the next change
 	memory   []Frame
 	bytes    int64         // total size of the frames in memory
-	stored   []storedFrame // spilled frames, which all follow those in memory
+	stored   []storedFrame // spilled frames, which all come after the frames in memory
 	file     *os.File
 	end      int64 // size of the file
-	diskLost bool  // spilling failed, so Put now waits for the client
+	diskLost bool  // set if spilling failed; Put then waits for the client instead
 	ended    bool  // End was called
 	closed   bool
 	taken    time.Time // when the client last took a frame
@@ -124,8 +124,9 @@ func (q *Queue) Put(ctx context.Context, f Frame) error {
 	}
 }
 
-// tryPut appends a frame if there is space. Otherwise, it returns a channel that is closed at the
-// next change, and the time until spilling is allowed (0 if spilling is not possible).
+// tryPut appends a frame if there is space. Otherwise, it returns a channel that is closed when the
+// queue next changes, and the time remaining until spilling is allowed. That time is 0 if spilling
+// is not possible.
 func (q *Queue) tryPut(f Frame) (done bool, changed <-chan struct{}, patience time.Duration, err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

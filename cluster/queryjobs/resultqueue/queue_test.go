@@ -121,8 +121,8 @@ func TestSharedDisk(t *testing.T) {
 	})
 }
 
-// TestOrder checks that frames arrive intact and in order at any pace of producer and consumer,
-// including frames larger than the memory limit.
+// TestOrder checks that frames arrive intact and in order regardless of how fast the producer and
+// the consumer run. Some of the frames are larger than the memory limit.
 func TestOrder(t *testing.T) {
 	for seed := range uint64(50) {
 		synctest.Test(t, func(t *testing.T) {

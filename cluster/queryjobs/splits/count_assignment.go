@@ -3,16 +3,16 @@ package splits
 import "math/bits"
 
 // countAssignment assigns each split of a scan to a server, which counts the split's quotes and
-// lines in advance. Without this, when splits are read out of order, a reader would wait a long
-// time for the counts of earlier splits that nobody has read yet.
+// lines in advance. This matters when splits are read out of order. A reader would otherwise wait a
+// long time for the counts of earlier splits that nobody has read yet.
 type countAssignment struct {
 	order    *splitOrder
 	server   []int // for each split, the server that counts it
 	assigned []int // for each server, the end of the range of splits assigned to it so far
 }
 
-// splitsPerCounter is how many consecutive splits one server counts, provided that they are stored
-// on the same servers. It equals the number of splits in a block.
+// splitsPerCounter is the number of consecutive splits that one server counts, provided that those
+// splits are stored on the same servers. It equals the number of splits in a block.
 const splitsPerCounter = 64
 
 func newCountAssignment(o *splitOrder) *countAssignment {
@@ -41,7 +41,8 @@ func leastBusyServer(busy []int, candidates uint64) int {
 }
 
 // takeAssigned returns the splits that a server should count now. These are the server's share of
-// the current window of splits, excluding any that it was already given or that are being read.
+// the current window of splits, excluding splits that were already assigned to the server or are
+// being read.
 func (c *countAssignment) takeAssigned(server int) []int {
 	var list []int
 	end := c.order.windowEnd()

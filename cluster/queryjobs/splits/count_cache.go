@@ -12,8 +12,8 @@ import (
 // CountCache caches the quote and line counts of file splits, so that each query does not have to
 // recount them. It is safe for concurrent use.
 //
-// Storing counts with the blocks would not be enough, because a 64 MB block is read as 128 splits,
-// whose readers would still have to share their counts.
+// Storing the counts with the blocks would not be enough. A 64 MB block is read as 128 splits, and
+// the readers of those splits would still have to share their counts.
 type CountCache struct {
 	mu  sync.Mutex // makes the put method atomic
 	lru *lru.Cache[countKey, []connect.SplitCounts]
@@ -23,7 +23,7 @@ type CountCache struct {
 // last split, whose counts are not cached.
 type countKey struct {
 	file, generation uint64
-	name             string // part of the key, because a renamed file may be read in another format
+	name             string // the name is part of the key because a renamed file may be read in another format
 	length           int64  // length of each split
 	options          string // scan options, which determine what counts as a quote
 	lines            bool   // whether lines were counted as well as quotes

@@ -23,8 +23,8 @@ func TestTallies(t *testing.T) {
 		return list
 	}
 	from := int64(0) // offset at which the scan starts
-	// The known helper runs a scan that publishes the counts of the given number of leading splits.
-	// It returns which splits already had counts.
+	// This helper runs a scan that publishes the counts of the first few splits, up to the given
+	// number. It returns which splits already had counts.
 	known := func(generation uint64, name string, s dag.Scan, splits []connect.Split, learn int) (list []bool) {
 		g := &dag.Graph{
 			Inputs: []dag.Input{
@@ -72,7 +72,7 @@ func TestTallies(t *testing.T) {
 			t.Errorf("%d: %v, want %v", i, got, tc.want)
 		}
 	}
-	from = 5 // a slice has different split boundaries from the whole file
+	from = 5 // a slice of a file has different split boundaries than the whole file
 	for range 2 {
 		if got := known(1, "t.csv", *scan, splitsOf(10, 4), 2); !slices.Equal(got, []bool{false, false, false, true}) {
 			t.Errorf("a slice: %v", got)

@@ -25,9 +25,9 @@ func newScanOrder(of Scan, in *dag.Input) *splitOrder {
 	return newSplitOrder(len(of.Readers), localServers(in, of.Files, of.Splits, bits), windowSize(of.Splits))
 }
 
-// needsPlainOrder reports whether a stage's rows are needed in split order or are read by an
-// external program that may stop at any time. In both cases, splits must be assigned in order, so
-// that no task waits for a split that was skipped.
+// needsPlainOrder reports whether a stage's splits must be assigned in order. This is the case if
+// the stage's rows are needed in split order, or if they are read by an external program that may
+// stop at any time. Assigning the splits in order ensures that no task waits for a skipped split.
 func needsPlainOrder(g *dag.Graph, st *dag.Stage) bool {
 	for _, o := range st.Ops {
 		if _, ok := o.Spec.(*dag.Exec); ok {
@@ -99,7 +99,8 @@ func localServersOfFile(
 	}
 }
 
-// windowSize returns the number of splits that a server examines when looking for a local one.
+// windowSize returns the number of splits that a server examines when looking for a split that it
+// stores locally.
 func windowSize(splits []connect.Split) int {
 	var size int64
 	for _, s := range splits {

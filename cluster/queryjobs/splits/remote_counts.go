@@ -70,7 +70,7 @@ type remoteCounts struct {
 // knownSum is the sum of the counts of all splits before a given split.
 type knownSum struct {
 	connect.SplitCounts
-	counted bool // the splitter also has the counts of the split itself
+	counted bool // whether the splitter also has the counts of the given split itself
 }
 
 // maxKnownSums limits the number of counts that are kept. Only recent counts are needed.
@@ -174,8 +174,8 @@ func (r *remoteCounts) Before(ctx context.Context, split int) (connect.SplitCoun
 }
 
 // sumKnown sums the locally known counts of all splits that precede the given split in the same
-// file. If a count is missing, it returns false and the index of the split whose sum must be
-// requested.
+// file. If a count is missing, it returns false and the index of the split for which the sum must
+// be requested from the splitter.
 func (r *remoteCounts) sumKnown(split int) (at int, sum connect.SplitCounts, known bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -28,9 +28,10 @@ func (a adder) Invoke(ctx context.Context, _ string, req, resp any, _ ...grpc.Ca
 	return err
 }
 
-// TestCountedHere checks that a split is not counted twice. Of four splits, the second was counted
-// locally, which the splitter may not know yet, and the third was not counted at all. A reader that
-// needs the sum before the fourth split must count the third without recounting the second.
+// TestCountedHere checks that a split is not counted twice. There are four splits. The second was
+// counted locally, although the splitter may not know that yet, and the third was not counted at
+// all. A reader that needs the sum before the fourth split must count the third without recounting
+// the second.
 func TestCountedHere(t *testing.T) {
 	splits := make([]connect.Split, 4)
 	counts := task.NewSplitCoordinator(splits)

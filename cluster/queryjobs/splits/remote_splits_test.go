@@ -39,8 +39,7 @@ func (f replies) NewStream(context.Context, *grpc.StreamDesc, string, ...grpc.Ca
 }
 
 // remoteOf returns a remoteSplits whose splitter is simulated by f. Errors that fail the tasks are
-// appended to the slice that the failed argument points to. The work argument tracks background
-// goroutines.
+// appended to *failed. The argument named work tracks background goroutines.
 func remoteOf(t *testing.T, splits []connect.Split, work *sync.WaitGroup, failed *[]string, f replies) *remoteSplits {
 	host := PartHost{
 		Ctx: t.Context(), Self: state.ID{1}, EndedError: func() error { return errors.New("the part has ended") },
@@ -101,7 +100,7 @@ func TestFailedCalls(t *testing.T) {
 }
 
 // TestFailedCallsBeside checks that a failed background call fails all tasks, because other servers
-// would wait forever for its counts.
+// would wait forever for the counts that the call was sending.
 func TestFailedCallsBeside(t *testing.T) {
 	for name, f := range map[string]func(t *testing.T, r *remoteSplits){
 		"counts": func(_ *testing.T, r *remoteSplits) { r.Publish(1, connect.SplitCounts{Quotes: 1}) },
@@ -181,8 +180,8 @@ func TestTakeRemote(t *testing.T) {
 	}
 }
 
-// TestBeforeRemote checks that counts that are known locally are summed locally, and that the rest
-// are requested from the splitter. The splitter's response must refer to the same file.
+// TestBeforeRemote checks that a server sums the counts that it knows locally and requests the rest
+// from the splitter. The splitter's response must refer to the same file.
 func TestBeforeRemote(t *testing.T) {
 	splits := make([]connect.Split, 8)
 	for i := 3; i < len(splits); i++ {

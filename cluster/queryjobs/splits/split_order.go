@@ -3,9 +3,9 @@ package splits
 import "slices"
 
 // splitOrder decides which split of a scan each server gets next. A server receives splits in
-// source order, but prefers local ones. No server skips a local split, so as long as all servers
-// keep requesting splits, one of them eventually takes the first free split. splitOrder performs no
-// I/O and is not safe for concurrent use.
+// source order, but prefers local ones. No server skips a split that is local to it. As long as all
+// servers keep requesting splits, one of them therefore eventually takes the first unassigned
+// split. splitOrder performs no I/O and is not safe for concurrent use.
 type splitOrder struct {
 	local     []uint64 // per split, a bitmask of the servers that store it
 	window    int
@@ -15,8 +15,9 @@ type splitOrder struct {
 	free      int // number of unassigned splits
 }
 
-// A server prefers a local split within a window after the first free split. The window narrows
-// toward the end, so that no server is left with many splits that the others skipped.
+// A server prefers local splits within a window that starts at the first unassigned split. The
+// window narrows toward the end of the scan, so that no server is left with many splits that other
+// servers skipped.
 const (
 	windowSplits = 1024
 	windowBytes  = 16 << 26 // 16 blocks of the maximum size

@@ -139,8 +139,8 @@ func TestOrder(t *testing.T) {
 	}
 }
 
-// TestOrderLeavesNothing checks that when servers stop requesting splits, the remaining servers
-// still get all their local splits.
+// TestOrderLeavesNothing checks that when some servers stop requesting splits, the remaining
+// servers still get all their local splits.
 func TestOrderLeavesNothing(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(7, 7))
 	for range 300 {
@@ -172,8 +172,8 @@ func TestOrderLeavesNothing(t *testing.T) {
 	}
 }
 
-// TestCounters checks that each split in the window is counted by exactly one server that stores
-// it, unless the split is already being read. It also checks that the load is balanced.
+// TestCounters checks that each split in the window is counted by exactly one of the servers that
+// store it, unless the split is already being read. It also checks that the load is balanced.
 func TestCounters(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(5, 6))
 	s := scanned{splits: 5000, block: 64, copies: 3, servers: 10, of: 10}

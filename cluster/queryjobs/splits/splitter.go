@@ -56,7 +56,7 @@ type Splitter struct {
 	input        *dag.Input // the scan's input
 	splits       []connect.Split
 	cache        *CountCache
-	cachesCounts bool // counts are needed and can be reused by later scans
+	cachesCounts bool // set if counts are needed and later scans can reuse them
 	tasks        int
 	readers      []state.ID
 
@@ -157,7 +157,7 @@ func (r *remoteScan) translateError(ctx context.Context, err error) error {
 		return cause
 	}
 	if status.Code(err) == codes.FailedPrecondition {
-		// The servers see different sources, which is not a server failure.
+		// This error means that the servers see different sources. It is not a server failure.
 		return fmt.Errorf("%s", status.Convert(err).Message())
 	}
 	return r.blame(err)
@@ -186,9 +186,9 @@ func NewRemoteSplits(
 	}
 }
 
-// Take implements task.Splits. The splitter expects counts for every split that it assigns. If the
-// task ends, the request therefore still completes, and the splits that it returns go to the next
-// task.
+// Take implements task.Splits. The splitter expects counts for every split that it assigns. For
+// this reason, a request runs to completion even if the calling task ends, and the returned splits
+// go to the next task.
 func (r *remoteSplits) Take(ctx context.Context, maxSplits int) (task.TakenSplits, error) {
 	select {
 	case r.requestLock <- struct{}{}:
@@ -231,8 +231,9 @@ func (r *remoteSplits) Take(ctx context.Context, maxSplits int) (task.TakenSplit
 	}
 }
 
-// keepForNextTask saves the splits of an ended task for the next task. Because there may be no next
-// task, it withdraws the splits, so that no reader waits for their counts.
+// keepForNextTask saves the splits of a task that has ended, so that the next task can take them.
+// There may be no next task, so it also withdraws the splits to keep readers from waiting for their
+// counts.
 func (r *remoteSplits) keepForNextTask(taken task.TakenSplits) {
 	r.mu.Lock()
 	r.leftover.Splits = append(r.leftover.Splits, taken.Splits...)

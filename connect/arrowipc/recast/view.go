@@ -20,8 +20,8 @@ const (
 	InlineMax = 12
 	// ViewSize is the size of a View in bytes.
 	ViewSize = int(unsafe.Sizeof(View{}))
-	// DictShare is the minimum number of rows per dictionary value for a batch to stay
-	// dictionary-encoded. Processing a larger dictionary would cost more than it saves.
+	// DictShare is the minimum ratio of rows to dictionary values at which a batch stays
+	// dictionary-encoded. With a larger dictionary, processing it would cost more than it saves.
 	DictShare = 2
 )
 

@@ -71,8 +71,8 @@ func TestCharFrequency(t *testing.T) {
 	}
 }
 
-// TestLetterFrequency checks that letters of a language raise the score, misplaced letters lower
-// it, and symbols next to numbers are ignored.
+// TestLetterFrequency checks that letters that belong to a language raise the score, letters in
+// implausible positions lower it, and symbols next to numbers are ignored.
 func TestLetterFrequency(t *testing.T) {
 	for _, tt := range []struct {
 		encoding Encoding

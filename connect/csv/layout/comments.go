@@ -15,8 +15,8 @@ func (r *numberedRow) mayBeComment() bool {
 	return len(r.fields[0]) > 0 && r.fields[0][0] == mark && !r.quoted[0]
 }
 
-// isComment reports whether the row looks like a handwritten comment, meaning that no letter or
-// digit directly follows the comment character.
+// isComment reports whether the row looks like a comment written by a person, meaning that no
+// letter or digit directly follows the comment character.
 func (r *row) isComment() bool {
 	f := r.fields[0]
 	if len(f) < 2 {
@@ -33,8 +33,8 @@ func (r *row) couldBeRow(width int) bool {
 }
 
 // findComments counts the comment lines above the table. It also reports whether the table itself
-// contains comments. Lines within the table count as comments only if all of them can be
-// distinguished from rows, which is never possible in a single-column table.
+// contains comments. Lines within the table count as comments only if every such line can be
+// distinguished from a row. That is never possible in a single-column table.
 func (l *Layout) findComments(rows []numberedRow) (above int, inTable bool) {
 	width := l.widthBeside(rows)
 	plain := slices.IndexFunc(rows, func(r numberedRow) bool { return !r.mayBeComment() })

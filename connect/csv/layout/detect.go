@@ -7,12 +7,12 @@ import (
 	"unicode"
 )
 
-// These constants limit how much input is examined. The number of bytes used to choose a dialect is
-// limited by mostCompared, and the other limits apply to the rest of the detection.
+// These constants limit how much input is examined. The constant mostCompared limits the number of
+// bytes that are used to choose a dialect. The other limits apply to the rest of the detection.
 const (
 	mostCompared = 16 << 10
 	mostRows     = 1000
-	mostFields   = 1 << 20 // maximum total number of fields in those rows
+	mostFields   = 1 << 20 // maximum total number of fields in the examined rows
 )
 
 // sepLine is the prefix of the optional first line that Excel uses to declare the delimiter.
@@ -151,8 +151,8 @@ func (l *Layout) countBrokenFields(text []byte, atEOF bool) (n int) {
 	return n
 }
 
-// eachRow calls f for each row that is neither blank nor a comment. It passes the offsets of that
-// row and of the next row.
+// eachRow calls f for each row that is neither blank nor a comment. It passes f the offset of that
+// row and the offset of the next row.
 func (l *Layout) eachRow(text []byte, atEOF bool, f func(r *row, at, next int) bool) (at int) {
 	var r row
 	for at < len(text) {

@@ -36,8 +36,8 @@ func (l *Layout) noticeDialect(rows []numberedRow, g GivenLayout) {
 }
 
 // noticeDetachedOffset adds a notice for timestamps such as 2015-03-15 15:02:37 +0800. Such
-// timestamps are not ISO 8601, so the user may expect to get a string, not a TIMESTAMP that
-// displays a different time of day.
+// timestamps are not ISO 8601, so the user may expect a string. Instead, the user gets a TIMESTAMP
+// that displays a different time of day.
 func (l *Layout) noticeDetachedOffset(rows []numberedRow) {
 	const dateAndTime = len("2015-03-15 15:02")
 	for i, f := range rows[len(rows)-1].fields {

@@ -19,8 +19,8 @@ import (
 // Encoding is a character encoding.
 type Encoding uint8
 
-// The supported encodings. Windows1252 is also used for ISO 8859-1, whose printable characters it
-// includes. GBK is also used for its superset GB 18030.
+// The supported encodings. Windows1252 is also used for ISO 8859-1, because it includes all of that
+// encoding's printable characters. GBK is also used for its superset GB 18030.
 const (
 	Unknown Encoding = iota
 	UTF8

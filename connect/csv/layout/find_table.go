@@ -20,7 +20,7 @@ func (l *Layout) findTable(rows []numberedRow, g GivenLayout) {
 			rows = slices.DeleteFunc(slices.Clone(rows), func(r numberedRow) bool { return r.mayBeComment() })
 		}
 	}
-	first, narrow := 0, 0 // narrow counts the title lines that have fewer fields than the table
+	first, narrow := 0, 0 // the variable named narrow counts the title lines that have fewer fields than the table
 	if g.Skip < 0 {
 		narrow = l.countTitles(rows, g)
 		first = narrow

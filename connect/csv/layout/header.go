@@ -9,9 +9,9 @@ import (
 	"github.com/rainsql/rainsql/connect/infer"
 )
 
-// isHeaderOfNamedRows reports whether the row named head is a header whose data rows each have one
-// extra field. The extra field is either an unnamed column of row names or an empty field after a
-// trailing delimiter.
+// isHeaderOfNamedRows reports whether the head argument is a header row, and each data row has one
+// more field than that header. The extra field is either an unnamed column of row names or an empty
+// field after a trailing delimiter.
 func isHeaderOfNamedRows(head numberedRow, rows []numberedRow) bool {
 	if len(rows) == 0 || len(head.fields) < 2 || len(rows[0].fields) != len(head.fields)+1 {
 		return false
@@ -28,8 +28,8 @@ func isHeaderOfNamedRows(head numberedRow, rows []numberedRow) bool {
 	return !hasTypedColumn(rows[1:]) || !l.isHeader(rows[0], rows[1:], false)
 }
 
-// isHeaderOfPaddedRows reports whether the row named head is a header whose data rows have more
-// trailing delimiters than the header does. The header must name every column that has values, and
+// isHeaderOfPaddedRows reports whether the head argument is a header row, and the data rows have
+// more trailing delimiters than that header. The header must name every column that has values, and
 // the first data row must not look like a header itself.
 func isHeaderOfPaddedRows(head numberedRow, rows []numberedRow) bool {
 	named := slices.IndexFunc(head.fields, func(f []byte) bool { return len(f) == 0 })
@@ -131,9 +131,9 @@ func hasTypedColumn(rows []numberedRow) bool {
 	return slices.ContainsFunc(guessTypes(rows), func(g infer.ColumnGuess) bool { return g.HasType() })
 }
 
-// isHeader reports whether the first row, head, contains column names. It decides by checking
-// whether the row's values differ in type from the values below them. If all columns are strings,
-// the row is assumed to be a header unless that is implausible.
+// isHeader reports whether the first row, which is passed as the head argument, contains column
+// names. It decides by checking whether the row's values differ in type from the values below them.
+// If all columns are strings, the row is assumed to be a header unless that is implausible.
 func (l *Layout) isHeader(head numberedRow, rows []numberedRow, behindTitles bool) bool {
 	columns := guessTypes(rows)
 	text, empty, years := true, false, 0
@@ -191,8 +191,8 @@ func repeatsName(head numberedRow, rows []numberedRow) bool {
 	return some
 }
 
-// looksLikeRows reports whether the candidate header contains a number or a date in the same
-// human-readable format as all the values below it.
+// looksLikeRows reports whether the candidate header looks like a data row. That is the case if it
+// contains a number or a date in the same human-readable format as all the values below it.
 func looksLikeRows(head numberedRow, rows []numberedRow) bool {
 	for i, g := range guessTypes(rows) {
 		if i < len(head.fields) && g.Resembles(head.fields[i]) {
@@ -237,7 +237,7 @@ func (l *Layout) noticeHeader(rows []numberedRow) {
 		skip := l.Skip + rows[titles].line - head.line
 		l.notice("the column names may be on line %d; use skip = %d to skip the lines above it", skip+1, skip)
 	case l.Header && head.countFilledFields() == 1 && len(head.fields) > 2:
-		l.notice("the first line has a name for only one of the %d columns; if it is a title, use skip = %d to skip it",
+		l.notice("the first line names only one of the %d columns; if it is a title, use skip = %d to skip it",
 			len(head.fields), l.Skip+1)
 	case l.Header && head.mayBeComment() && len(below) > 0 && (head.isComment() || len(head.fields) == 1):
 		l.notice("the first line was used as the header; use skip = %d to skip it, "+

@@ -11,7 +11,7 @@ import "github.com/rainsql/rainsql/connect"
 // Layout describes the encoding, the syntax and the table position of a CSV file.
 type Layout struct {
 	Encoding       Encoding
-	Likelier       Encoding // an encoding that letter frequencies suggest is more likely, or Unknown
+	Likelier       Encoding // another encoding that is more likely according to letter frequencies, or Unknown
 	Delimiter      byte
 	Quote          byte // quote character; 0 disables quoting
 	Escape         byte // character that escapes a quote, as an alternative to doubling it; 0 if none
@@ -29,9 +29,9 @@ type Layout struct {
 	Above  int      // lines before the header or the first row, including blank lines
 	Below  int      // offset of the line after the header
 
-	Fault   *connect.Error // set if the layout is ambiguous in a way that affects the rows
+	Fault   *connect.Error // set if the layout is ambiguous in a way that affects which rows are read
 	Odd     bool           // the text must be normalized before it can be read
-	Within  bool           // nonstandard syntax occurs in or below the header
+	Within  bool           // set if nonstandard syntax occurs in the header or after it
 	Notices []string       // notices about detection results that were ambiguous
 }
 

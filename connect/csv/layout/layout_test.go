@@ -59,8 +59,8 @@ func TestDetect(t *testing.T) {
 	}
 }
 
-// Title rows that a spreadsheet has padded with delimiters are skipped if the header below them is
-// unambiguous. Otherwise the first line stays the header, and a notice suggests the other
+// Spreadsheets pad title rows with delimiters. Such rows are skipped if the header below them is
+// unambiguous. Otherwise the first line remains the header, and a notice suggests the other
 // interpretation.
 func TestPaddedTitles(t *testing.T) {
 	for text, want := range map[string]struct{ skipped, suggested int }{

@@ -14,7 +14,7 @@ import (
 const maxLegacyBytes = 2000
 
 // An encoding is considered certain if its share of common characters is at least sureShare and
-// leads the runner-up by at least sureMargin.
+// exceeds the share of the next best encoding by at least sureMargin.
 const (
 	sureShare  = 0.7
 	sureMargin = 0.12
@@ -35,8 +35,8 @@ func detectLegacy(text []byte) Encoding {
 }
 
 // detectWide returns the multibyte encoding that yields the highest share of common characters. It
-// also returns that share, and the margin by which it leads the other multibyte encodings and
-// Windows-1252.
+// also returns that share, and the margin by which the share exceeds those of Windows-1252 and the
+// other multibyte encodings.
 func detectWide(text []byte) (best Encoding, most, lead float64) {
 	next := letterFrequency(text, Windows1252)
 	for _, e := range wide {
@@ -49,8 +49,8 @@ func detectWide(text []byte) (best Encoding, most, lead float64) {
 	return best, most, most - next
 }
 
-// GuessLegacyEncoding returns an encoding that is more likely than Windows-1252, though not
-// certain, or Unknown if there is none.
+// GuessLegacyEncoding returns an encoding that is more likely than Windows-1252, even if it is not
+// certain. It returns Unknown if there is no such encoding.
 func GuessLegacyEncoding(text []byte) Encoding {
 	if e := EncodingByLetters(text); e != Unknown {
 		return e
@@ -175,8 +175,8 @@ var alphabets = map[Encoding][]string{
 	Windows1253: {"αοιετσνηυρπκμλςωγδχθφβξζψάέήίόύώ"},
 }
 
-// frequent is the number of letters at the start of a non-Latin entry in alphabets that count as
-// common.
+// frequent is the number of letters that count as common. It applies to the non-Latin entries of
+// the alphabets map, which list the common letters first.
 const frequent = 15
 
 // letterFrequency scores how well the non-ASCII letters in the text fit the best-matching language

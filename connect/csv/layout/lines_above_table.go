@@ -84,7 +84,7 @@ func (l *Layout) checkTitles(rows []numberedRow, first int, g GivenLayout) *conn
 	default:
 		return &connect.Error{
 			Line: int64(l.Skip),
-			Msg: fmt.Sprintf("a line with %d fields precedes rows with %d, "+
+			Msg: fmt.Sprintf("a line with %d fields comes before rows with %d fields, "+
 				"so it could be a title or an incomplete header", filled, width),
 			Hint: fmt.Sprintf("use skip = %d to skip it", l.Skip),
 		}

@@ -47,8 +47,8 @@ func oddText(r *rand.Rand) string {
 	return text.String()
 }
 
-// TestNoticesHold applies the options that notices suggest. Options that confirm the detected
-// layout must produce the same table, and the others must have the effect that the notice
+// TestNoticesHold applies the options that notices suggest. An option that confirms the detected
+// layout must produce the same table. Any other option must have the effect that its notice
 // describes.
 func TestNoticesHold(t *testing.T) {
 	number := func(notice, pattern string) (int, bool) {

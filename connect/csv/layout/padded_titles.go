@@ -31,7 +31,7 @@ func (l *Layout) findPaddedTitles(rows []numberedRow) (titles int, certain bool)
 		if len(r.fields) > width {
 			break
 		}
-		// A header may omit the name of an index column or of a sparse column of remarks.
+		// A header may have no name for an index column or for a mostly empty column of remarks.
 		full := n == most || n > widest && n > 1 && 2*n > most && len(r.fields) == width && namesTypedColumns(r, below)
 		if !full {
 			widest = max(widest, n)
@@ -62,9 +62,9 @@ func (l *Layout) findPaddedTitles(rows []numberedRow) (titles int, certain bool)
 	return 0, false
 }
 
-// namesTypedColumns reports whether the row named head is clearly a header. There must be at least
-// one numeric or date column below it, and the row must have a name for each such column. A data
-// row with n/a in those columns does not qualify.
+// namesTypedColumns reports whether the row in the head argument is clearly a header. There must be
+// at least one numeric or date column below it, and the row must have a name for each such column.
+// A data row with n/a in those columns does not qualify.
 func namesTypedColumns(head numberedRow, rows []numberedRow) bool {
 	found, index := false, indexColumns(head, rows)
 	for i, g := range guessTypes(rows) {
@@ -104,9 +104,10 @@ const commonNames = " address author category city code comment company country 
 	"email id key " +
 	"label name note phone product region role state status title type url user value "
 
-// isTitleOfText reports whether the first row is a title rather than a header with only one name,
-// in a table without typed columns. A title such as "Staff list" looks like a column name such as
-// "Full name". In such cases, the row counts as a title only if the next row looks like a header.
+// isTitleOfText handles tables that have no typed columns. It reports whether the first row is a
+// title rather than a header with only one name. A title such as "Staff list" looks like a column
+// name such as "Full name". In such cases, the row counts as a title only if the next row looks
+// like a header.
 func isTitleOfText(first, next numberedRow, below []numberedRow) bool {
 	if !slices.ContainsFunc(first.fields, func(f []byte) bool { return len(bytes.Fields(f)) > 1 }) {
 		return false

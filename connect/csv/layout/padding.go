@@ -65,7 +65,7 @@ func (c columnPadding) isAligned() bool { return !c.width.differs && c.trimmedWi
 // findPadding reports whether to trim the spaces around all fields, and whether those spaces are
 // just the conventional ones after a delimiter. Padded numbers and dates parse anyway, so padding
 // in those columns alone does not justify changing the strings. However, a field that contains only
-// spaces turns its column into strings unless it is trimmed.
+// spaces makes its column a STRING column unless the field is trimmed.
 func (l *Layout) findPadding(rows []numberedRow) (trim, leading bool) {
 	all := countPadding(rows)
 	hasLeading := func(i int) bool { return i > 0 && 2*all[i].leading > all[i].filled }

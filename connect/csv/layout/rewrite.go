@@ -156,8 +156,8 @@ func (w *Rewriter) next() bool {
 	return true
 }
 
-// open stops the rewriter with an error for an unclosed quote. Its argument is the part of the row
-// that precedes the quote.
+// open reports an unclosed quote and stops the rewriter. Its argument is the part of the row that
+// precedes the quote.
 func (w *Rewriter) open(before []byte) {
 	line := w.lines + int64(bytes.Count(before, newline)) + 1
 	w.fail(&connect.Error{

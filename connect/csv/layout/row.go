@@ -16,8 +16,8 @@ type row struct {
 	open   int    // offset of an unclosed quote, or -1
 }
 
-// add appends a field. Beyond the column limit, it keeps only one extra field, which is enough to
-// reject the row. The kept field is empty only if all the extra fields are empty.
+// add appends a field. Once the row exceeds the column limit, only one extra field is kept, which
+// is enough to reject the row. The kept field is empty only if all the extra fields are empty.
 func (r *row) add(field []byte, quoted bool) {
 	if len(r.fields) > scan.MaxColumns {
 		if len(field) > 0 {

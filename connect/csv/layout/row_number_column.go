@@ -3,8 +3,8 @@ package layout
 import "strconv"
 
 // indexColumns returns the number of leading unnamed columns that hold row numbers or row names, as
-// pandas and R write them. The candidate header, head, must name all the other columns. The result
-// is 0 if that row could be a data row.
+// pandas and R write them. The head argument is the candidate header row, which must name all the
+// other columns. The result is 0 if that row could be a data row.
 func indexColumns(head numberedRow, rows []numberedRow) int {
 	n := 0
 	for n < len(head.fields) && len(head.fields[n]) == 0 {

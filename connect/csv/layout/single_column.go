@@ -26,7 +26,7 @@ func (l *Layout) isSingleColumn(rows []numberedRow, g GivenLayout) bool {
 		}
 		alike = alike && len(r.fields) == len(below[0].fields)
 	}
-	if len(rows[0].fields) > 1 { // the first row is a comment, which counts as a row in a single-column table
+	if len(rows[0].fields) > 1 { // the first row is a comment, but in a single-column table a comment counts as a row
 		return alone == len(below)
 	}
 	if g.Skip < 0 && l.countTitles(rows, g) > 0 &&

@@ -170,7 +170,7 @@ func Row(cols []arrow.Array, i int) []string {
 	return row
 }
 
-// ReadRaw is like Read, but for BYTES columns. It returns their values unescaped.
+// ReadRaw is like Read, but for BYTES columns. It returns the values without escaping them.
 func ReadRaw(src connect.Source, split int64, alloc memory.Allocator) ([][]string, error) {
 	splits, err := src.Splits(split)
 	if err != nil {

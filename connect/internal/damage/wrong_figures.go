@@ -25,7 +25,7 @@ type Sample struct {
 //
 // The golden file lists each distinct error or wrong result, followed by the corruptions that cause
 // it, written as offset=value. An offset without a value means that every value tried at that
-// offset causes it. If rewrite is set, the golden file is updated.
+// offset has the same outcome. If rewrite is set, the golden file is updated.
 func CompareWrongFigures(t *testing.T, rewrite bool, open Opener, width int, files ...Sample) {
 	t.Helper()
 	var out strings.Builder

@@ -119,7 +119,7 @@ func (c *Column) source(r *rand.Rand) func() any {
 	}
 }
 
-// fresh returns a generator of new non-NULL values.
+// fresh returns a generator that produces a new non-NULL value on each call.
 func (c *Column) fresh(r *rand.Rand) func() any {
 	if c.leaf != nil {
 		return func() any { return c.leaf.Make(r) }

@@ -30,7 +30,7 @@ func (p *Pool[T]) Take(key string) (value T, ok bool) {
 	return p.remove(func(e *entry[T]) bool { return e.key == key })
 }
 
-// Put adds a connection that is in good condition.
+// Put adds a connection to the pool. The connection must be in good condition.
 func (p *Pool[T]) Put(key string, value T) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -33,9 +33,10 @@ var kinds = []Kind{
 }
 
 // CheckSameAcrossProcesses checks that every kind of edge delivers the same rows across several
-// processes as within one, and in the same order if the edge is ordered. The callback named move
-// sends the rows over one edge (see [SendAndReceive]) and returns the rows of each consumer. The
-// callback's last argument is the number of rows after which each consumer stops.
+// processes as it does within one process, and in the same order if the edge is ordered. The
+// callback named move sends the rows over one edge (see [SendAndReceive]) and returns the rows of
+// each consumer. The callback's last argument is the number of rows after which each consumer
+// stops.
 func CheckSameAcrossProcesses(
 	t *testing.T, processes []int, move func(t *testing.T, k Kind, processes, wants int) [][]string,
 ) {

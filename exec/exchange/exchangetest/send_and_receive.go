@@ -32,8 +32,8 @@ type Sender interface {
 	Close()
 }
 
-// Receiver mirrors exchange.Receiver without its Message type, because the tests of package
-// exchange import this package.
+// Receiver mirrors exchange.Receiver but does not use its Message type. That avoids an import
+// cycle, because the tests of package exchange import this package.
 type Receiver struct {
 	Next func(ctx context.Context) (b *op.Batch, release func(), err error) // the returned batch may be nil
 	Stop func()

@@ -188,8 +188,8 @@ func (s *bufferSection) readCodes(b *arrayBuilder, codeBytes int) error {
 	return checkCodes(b, uint32(k.values.Len()))
 }
 
-// readDictionary reads a dictionary into a cache slot. It copies the values, so that they do not
-// retain the frame.
+// readDictionary reads a dictionary into a cache slot. It copies the values, so that the cached
+// dictionary does not keep the frame alive.
 func (s *bufferSection) readDictionary(c *columnLayout, slot int) error {
 	n, err := s.number(MaxRows)
 	if err != nil {

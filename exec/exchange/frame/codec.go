@@ -18,8 +18,9 @@ func init() { encoding.RegisterCodecV2(Codec{}) }
 // receiving, it copies once from gRPC's read buffers into an aligned buffer.
 //
 // SendMsg borrows the frame. The caller may release the frame when SendMsg returns; its bytes stay
-// alive until they are written. RecvMsg fills either a frame created by New or a ReceivedMessage. A
-// frame's previous contents are freed, and a ReceivedMessage's bytes stay in gRPC's buffers.
+// alive until they are written. RecvMsg fills either a frame created by New or a ReceivedMessage.
+// In the first case, the frame's previous contents are freed. In the second case, the bytes stay in
+// gRPC's buffers.
 type Codec struct{}
 
 // Name implements encoding.CodecV2.
@@ -43,7 +44,7 @@ func (Codec) Marshal(v any) (mem.BufferSlice, error) {
 	out := make(mem.BufferSlice, len(pieces))
 	for i := range pieces {
 		if mem.IsBelowBufferPoolingThreshold(len(pieces[i])) {
-			// gRPC does not signal when it is done with buffers this small.
+			// Copy the data, because gRPC does not signal when it is done with buffers this small.
 			out[i] = mem.SliceBuffer(append([]byte(nil), pieces[i]...))
 			continue
 		}
@@ -76,7 +77,7 @@ func (Codec) Unmarshal(data mem.BufferSlice, v any) error {
 }
 
 // A releaseHook releases a frame reference when gRPC is done with one of the frame's buffers. It
-// poses as a buffer pool, from which gRPC never allocates.
+// implements the buffer pool interface only for this purpose, and gRPC never allocates from it.
 type releaseHook struct{ f *Frame }
 
 // Get implements mem.BufferPool.

@@ -34,7 +34,7 @@ type sentDictionary struct {
 
 // find returns the entry for the dictionary of array d, or nil if the rows should be sent as views.
 // A dictionary is not sent until it has been used by as many rows as it has values. This policy
-// costs at most twice as much as the optimal choice.
+// sends at most twice as much data as the optimal choice would.
 func (t *sentDictionaries) find(p *framePreparation, d *array.Dictionary) *sentDictionary {
 	values := d.Dictionary()
 	if d.Len() == 0 || values.Len() == 0 || countNulls(values) > 0 {
@@ -64,7 +64,7 @@ func (t *sentDictionaries) lookup(values arrow.Array) *sentDictionary {
 }
 
 // add adds a new dictionary, evicting others if necessary. The dictionaries of the current frame
-// cannot be evicted, so it returns nil if they leave too little space.
+// cannot be evicted. If they leave too little space, add returns nil.
 func (t *sentDictionaries) add(p *framePreparation, values arrow.Array) *sentDictionary {
 	// Compute an upper bound on the encoded size.
 	bytes := vec.Bytes(values) + int64(values.Len())*16 + int64(len(values.Data().Buffers()))*8 + 64

@@ -29,7 +29,7 @@ func (h *viewHeader) setPosition(buf, off int) { h[1] = uint64(uint32(buf)) | ui
 type textGatherer struct {
 	f     *Frame
 	all   []viewedMemory
-	at    map[*byte]int // index into all, keyed by the buffer's start address
+	at    map[*byte]int // index into the slice named all, keyed by the buffer's start address
 	views []viewColumn
 	sent  [][]byte
 }
@@ -38,8 +38,8 @@ type textGatherer struct {
 type viewedMemory struct {
 	bytes  []byte
 	lo, hi int // bounds of the referenced bytes
-	need   int // number of referenced bytes, counting consecutive repeats of a view once
-	number int // 1-based index into sent; 0 if the used bytes are copied instead
+	need   int // number of referenced bytes; consecutive repeats of the same view count once
+	number int // 1-based index into the slice named sent; 0 if the used bytes are copied instead
 }
 
 // viewColumn is a column of views.
@@ -170,7 +170,8 @@ func (v *viewColumn) rewriteViews(t *textGatherer, gathered []byte, used int) in
 		return int(buf[text-1]) - 1
 	}
 	null := v.to.nulls > 0
-	var was, became viewHeader // the last copied view, before and after rewriting; joins often repeat rows
+	// the last copied view, before and after rewriting; cached because joins often repeat rows
+	var was, became viewHeader
 	for i := range v.heads {
 		h := v.heads[i]
 		switch {

@@ -98,7 +98,7 @@ func TestSharedChunk(t *testing.T) {
 	m.Batch.Release()
 }
 
-// TestManyBuffers concatenates more buffers than a frame may refer to.
+// TestManyBuffers sends a column that is concatenated from more buffers than a frame may refer to.
 func TestManyBuffers(t *testing.T) {
 	mem := checked(t)
 	var parts []arrow.Array

@@ -8,8 +8,8 @@ import (
 )
 
 // Window and buffer sizes, in bytes, for connections that carry frames. gRPC's defaults are tuned
-// for many small messages. With them, a 1 MB frame takes sixteen round trips and thirty-two system
-// calls. Both buffers are allocated only while data is in flight.
+// for many small messages. With the defaults, a 1 MB frame takes sixteen round trips and thirty-two
+// system calls. Both buffers are allocated only while data is in flight.
 const (
 	streamWindow = 4 << 20 // bytes in flight per stream
 	connWindow   = 16 << 20
@@ -50,11 +50,11 @@ func CallOptions() []grpc.CallOption {
 	}
 }
 
-// buffers is the pool of HTTP/2 read buffers. Unlike gRPC's default pool it does not clear them,
-// because they are always written before they are read.
+// buffers is the pool of HTTP/2 read buffers. Unlike gRPC's default pool, it does not clear the
+// buffers, because they are always written before they are read.
 var buffers = &bufferPool{}
 
-// A bufferPool holds buffers with the maximum size of a gRPC HTTP/2 frame.
+// A bufferPool holds buffers whose size is the maximum size of a gRPC HTTP/2 frame.
 type bufferPool struct{ pool sync.Pool }
 
 const (

@@ -71,7 +71,7 @@ func (p *ReceivedMessage) Release() {
 type FrameAssembler struct {
 	mem memory.Allocator
 	f   *Frame // the incomplete multi-message frame, or nil
-	all int    // final size of that frame
+	all int    // final size of the incomplete frame
 }
 
 // NewFrameAssembler returns an assembler that allocates frames from mem. The caller must release

@@ -53,9 +53,10 @@ const (
 type Message struct {
 	Consumer, Producer int // task numbers
 	Kind               Kind
-	Split              int       // for Batch, EndSplit and Error, the split or -1; for Credit, the amount
-	Batch              *op.Batch // set for Batch messages; must not have a selection vector
-	Text               string    // set for Error messages
+	// the split or -1 for Batch, EndSplit and Error messages; the amount for Credit messages
+	Split int
+	Batch *op.Batch // set for Batch messages; must not have a selection vector
+	Text  string    // set for Error messages
 }
 
 // Layout of the frame header, whose fields are at fixed offsets.

@@ -7,8 +7,8 @@ import (
 )
 
 // SentFrames tracks the frames of a stream that gRPC has not released yet. When a stream ends, gRPC
-// releases all of them, except those that it was about to write when the connection broke. It is
-// safe for concurrent use.
+// releases all of its frames, except those that it was about to write when the connection broke. It
+// is safe for concurrent use.
 type SentFrames struct {
 	mu     sync.Mutex
 	frames map[*Frame]bool

@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// SplitBatch splits a batch into smaller batches. Each of them is roughly the given size in bytes
-// or less, unless it has only a single row. The input must not have a selection vector. No data is
+// SplitBatch splits a batch into smaller batches. Each of them has at most roughly the given size
+// in bytes, unless it has only a single row. The input must not have a selection vector. No data is
 // copied. Each batch is valid only until the next iteration.
 func SplitBatch(b *op.Batch, size int) iter.Seq[*op.Batch] {
 	return func(yield func(*op.Batch) bool) { splitBatch(b, size, yield) }

@@ -14,7 +14,7 @@ const (
 	unseen utf8State = iota
 	ascii
 	valid
-	mixed // the buffer has invalid bytes, though possibly only between the referenced values
+	mixed // the buffer contains invalid bytes, but they may all be outside the referenced values
 )
 
 const highBits = 0x8080808080808080
@@ -62,9 +62,9 @@ func (t *receivedText) isValidUTF8(off, end int) bool {
 		(t.state == valid || t.invalid.countBefore(last) == t.invalid.countBefore(off))
 }
 
-// invalidBytes records the invalid UTF-8 in a buffer, with one bit per byte and a prefix count for
-// each group of eight words. A UTF-8 scan resynchronizes at every byte that can start a rune. The
-// errors found between two such bytes therefore do not depend on where the scan started.
+// invalidBytes records the invalid UTF-8 in a buffer, with one bit per byte and a running count for
+// each group of eight bitmap words. A UTF-8 scan resynchronizes at every byte that can start a
+// rune. The errors found between two such bytes therefore do not depend on where the scan started.
 type invalidBytes struct {
 	words []uint64
 	sums  []uint32

@@ -12,11 +12,11 @@ type frameWriter struct {
 	body  [][]byte
 	size  int    // size of the body
 	small []byte // copies of short buffers, and padding
-	done  int    // number of leading bytes of "small" that were already added to the body
+	done  int    // number of leading bytes in the field named small that were already added to the body
 }
 
-// smallPiece is the size up to which buffers are copied rather than referenced. A separate slice
-// costs about as much as copying this many bytes.
+// smallPiece is the size up to which buffers are copied rather than referenced. Sending a separate
+// slice costs about as much as copying this many bytes.
 const smallPiece = 1 << 10
 
 func (w *frameWriter) number(n int) { w.meta = binary.AppendUvarint(w.meta, uint64(n)) }

@@ -48,8 +48,8 @@ func (c *codeGroups) groupsOfCodes(keys []arrow.Array, size int) []uint32 {
 }
 
 // maxJoinedCodes limits the number of possible combined codes relative to the number of rows in a
-// batch. The limit is needed because the next batch may have different dictionaries, which discards
-// the cache.
+// batch. The limit is needed because the cache is discarded if the next batch has different
+// dictionaries.
 const maxJoinedCodes = 8
 
 // joinedCodeCount returns the number of possible combined codes for n rows. It returns 0 if some
@@ -90,7 +90,7 @@ func (t *Table) groupCodes(keys []arrow.Array, size int, out []uint32) error {
 		return err
 	}
 	for i, code := range out[done:] {
-		out[done+i] = known[code] - 1 // 0 wraps around to Rejected
+		out[done+i] = known[code] - 1 // subtracting 1 from 0 wraps around to Rejected
 	}
 	return nil
 }

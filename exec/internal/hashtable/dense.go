@@ -15,13 +15,13 @@ import (
 // key comparison, and is much smaller than a hash table.
 type denseKeyTable struct {
 	on        bool
-	off       bool                    // the array is not used, because the values are too far apart
-	isInteger bool                    // the key is a single integer
+	off       bool                    // set if the array is not used because the values are too far apart
+	isInteger bool                    // whether the key is a single integer
 	sparse    sparseKeys              // used by a sealed table whose values are too far apart
 	low       int64                   // the smallest value that the array covers
 	groups    vec.ZeroedSlice[uint32] // group number plus 1, or 0 if absent; the first entry is for NULL
 	rows      int                     // rows seen so far
-	from      int64                   // the from and to fields are the minimum and maximum seen so far
+	from      int64                   // this field and the next are the minimum and maximum values seen so far
 	to        int64
 }
 
@@ -62,7 +62,7 @@ func (d *denseKeyTable) addKeys(t *Table, keys []arrow.Array, n int) bool {
 	case from > to: // only NULLs so far
 		return false
 	case !d.on && !fits:
-		return false // the array may pay off once there are more rows
+		return false // do not use the array yet; it may pay off once there are more rows
 	case !fits:
 		d.on, d.off = false, true // switch to hashing; the hash slots are rebuilt from the rows
 		d.groups.Release(t.mem)
@@ -90,8 +90,8 @@ func (d *denseKeyTable) fillFromTable(t *Table) {
 	t.slots.Release(t.mem)
 }
 
-// growRange resizes the array to cover all values seen so far, plus 50% in the direction in which
-// they are growing.
+// growRange resizes the array to cover all values seen so far, plus a 50% margin in the direction
+// in which the values are growing.
 func (d *denseKeyTable) growRange(mem memory.Allocator) {
 	had := d.groups
 	low := min(d.from, d.low)

@@ -12,12 +12,12 @@ import (
 )
 
 // groupKeys stores the information that is lost when keys are converted to machine words, so that
-// the key columns can be reconstructed. It records which values are NULL. For types in which
-// different values map to the same words (0.0 and -0.0, or a month and 30 days), it also keeps the
-// first value seen.
+// the key columns can be reconstructed. It records which values are NULL. In some types, different
+// values map to the same words, such as 0.0 and -0.0, or a month and 30 days. For those types, it
+// also keeps the first value seen.
 type groupKeys struct {
 	types []arrow.DataType // nil if the keys need not be reconstructed
-	nulls [][]uint32       // per column, the sorted groups whose value is NULL
+	nulls [][]uint32       // for each column, a sorted list of the groups whose value is NULL
 	first [][]arrow.Array  // for each column, copies of the values if the words alone cannot restore them
 	kept  int64            // size in bytes of the copied values
 }

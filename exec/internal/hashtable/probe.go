@@ -9,16 +9,19 @@ import (
 
 // A lookup reads a slot, then the row that the slot refers to, and then the row's long strings. In
 // a large table, each of these reads misses the CPU cache. Keys are therefore looked up in small
-// blocks, and each of the three reads is prefetched one block before the next one needs its result.
+// blocks, in a pipeline. Each of the three reads is prefetched one block before its result is
+// needed.
 
 const (
 	probeBlock = 16
-	// cachedSlots is the number of slots up to which a table is assumed to stay in the CPU cache.
+	// cachedSlots is the maximum number of slots for which a table is assumed to fit in the CPU
+	// cache.
 	cachedSlots = 1 << 15
 )
 
-// prepareBlock must be called before the block of keys at the given index is looked up, for each
-// block in order. It sets t.starts for the block to the slots at which probing can start.
+// prepareBlock prepares the lookup of the block of keys at the given index. It must be called for
+// each block, in order. For each key in the block, it stores in t.starts the slot at which probing
+// can start.
 func (t *Table) prepareBlock(hashes []uint64, from int) {
 	if from == 0 {
 		t.starts = vec.Scratch(t.starts, len(hashes))
@@ -36,7 +39,8 @@ func (t *Table) prepareBlock(hashes []uint64, from int) {
 	}
 }
 
-// prefetchAhead advances each of the three blocks after the given one by one read.
+// prefetchAhead performs the next prefetch step for each of the three blocks that follow the given
+// block.
 func (t *Table) prefetchAhead(hashes []uint64, from int) {
 	block := func(ahead int) (first, end int) {
 		first = from + ahead*probeBlock
@@ -54,7 +58,8 @@ func (t *Table) prefetchAhead(hashes []uint64, from int) {
 
 	first, end = block(2)
 	for i := first; i < end; i++ {
-		// Slots are never emptied, so those that rule out a key now still do when it is looked up.
+		// Slots are never emptied, so a slot that rules out a key now will still rule it out when
+		// the key is looked up.
 		h := hashes[i]
 		at := h >> 32 & mask
 		for slots[at].hasOtherHash(h) {
@@ -75,8 +80,8 @@ func (t *Table) prefetchAhead(hashes []uint64, from int) {
 	}
 }
 
-// textAddresses writes the addresses of the long strings that the groups in the given slots have,
-// as far as they fit, and returns their number.
+// textAddresses writes the addresses of the long strings that belong to the groups in the given
+// slots. It writes as many addresses as fit, and returns their number.
 func (t *Table) textAddresses(dst []uintptr, starts []uint32) (n int) {
 	const cacheLine = 64
 	for _, at := range starts {
@@ -97,7 +102,8 @@ func (t *Table) textAddresses(dst []uintptr, starts []uint32) (n int) {
 	return n
 }
 
-// loadSlotsAndRows replaces prefetching with ordinary loads, whose cache misses overlap.
+// loadSlotsAndRows is an alternative to prefetching. It uses ordinary loads, whose cache misses
+// overlap.
 func (t *Table) loadSlotsAndRows(hashes []uint64, from int) {
 	mask, sum := uint64(len(t.slots.V)-1), uint64(0)
 	for i := from + 3*probeBlock; i < min(from+4*probeBlock, len(hashes)); i++ {
@@ -109,8 +115,9 @@ func (t *Table) loadSlotsAndRows(hashes []uint64, from int) {
 	t.sum = sum // keeps the compiler from eliminating the loads
 }
 
-// findInBlock looks up the keys from index i up to end, and writes their groups to out. It stops at
-// the first key that the table lacks, and returns its index and the empty slot that belongs to it.
+// findInBlock looks up the keys in the range [i, end) and writes their groups to the out slice. It
+// stops at the first key that is not in the table, and returns that key's index and the empty slot
+// where the key belongs.
 func findInBlock[G int32 | uint32](t *Table, hashes []uint64, i, end int, out []G) (missing int, free uint64) {
 	slots, width := t.slots.V, t.width
 	mask := uint64(len(slots) - 1)

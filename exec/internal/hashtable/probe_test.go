@@ -13,7 +13,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestLargeTable compares a table that is large enough for prefetching and for slabs with a map.
+// TestLargeTable compares a Table with a Go map. The table is large enough to use prefetching and
+// slab allocation.
 func TestLargeTable(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)
@@ -57,8 +58,8 @@ func TestLargeTable(t *testing.T) {
 	}
 }
 
-// TestKeysOfRuns checks that keys are restored from the first row of their run, and that NULL is
-// not part of a run of zeros, which have the same words.
+// TestKeysOfRuns checks that a key is restored from the first row of its run. It also checks that
+// NULL does not join a run of zeros, even though NULL and zero have the same words.
 func TestKeysOfRuns(t *testing.T) {
 	const rows, runLength = 3 * wordRows, 6
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)

@@ -9,7 +9,7 @@ import (
 )
 
 // groupRows stores the key of each group as a row of words, the first of which is the key's hash.
-// The rows are stored in blocks to avoid copying them all on growth.
+// The rows are stored in blocks, so that they do not all have to be copied when the table grows.
 type groupRows struct {
 	mem    memory.Allocator
 	width  int
@@ -21,8 +21,8 @@ type groupRows struct {
 const (
 	blockBits = 16
 	blockRows = 1 << blockBits
-	// A table with more blocks than singleBlocks allocates several at a time, so that the operating
-	// system can back them with huge pages.
+	// If a table has more than singleBlocks blocks, it allocates several blocks at a time, so that
+	// the operating system can back them with huge pages.
 	singleBlocks = 4
 	slabBlocks   = 2
 )

@@ -3,10 +3,10 @@ package hashtable
 import "github.com/rainsql/rainsql/expr/vec"
 
 // keyRuns describes the runs of equal keys in a chunk of rows. Sorted and clustered input has long
-// runs, and only the first key of each needs to be looked up.
+// runs, and only the first key of each run needs to be looked up.
 type keyRuns struct {
 	starts []int32  // the first row of each run
-	ofRow  []int32  // the run of each row
+	ofRow  []int32  // for each row, the index of its run
 	groups []uint32 // the group of each run
 }
 
@@ -52,8 +52,8 @@ func hasManyRepeats(hashes []uint64) bool {
 	return repeats >= sample/3
 }
 
-// find divides the rows into runs. The words of a long string include its row, so each such string
-// starts a run.
+// find divides the rows into runs. The words of a long string include its row number, so each long
+// string starts a new run.
 func (r *keyRuns) find(hashes, words []uint64, width int) {
 	starts, ofRow := vec.Scratch(r.starts, len(hashes)+1), vec.Scratch(r.ofRow, len(hashes))
 	starts[0], ofRow[0] = 0, 0

@@ -10,8 +10,8 @@ import (
 )
 
 // sparseKeys maps a single integer key to its group using a bitmap of the values in a sealed table.
-// The bitmap usually fits in the CPU cache when the hash slots do not, and a miss costs a single
-// memory access.
+// The bitmap usually fits in the CPU cache even when the hash slots do not, and looking up an
+// absent key costs a single memory access.
 type sparseKeys struct {
 	low    int64
 	bits   vec.ZeroedSlice[uint64] // one bit per value, starting at the lowest value
@@ -43,7 +43,7 @@ func (t *Table) Seal() {
 		}
 		from, to = min(from, int64(row[1])), max(to, int64(row[1]))
 	}
-	const some = 1 << 17 // a bitmap size in words that covers eight million consecutive keys
+	const some = 1 << 17 // the size in words of a bitmap that covers eight million consecutive keys
 	words := (uint64(to)-uint64(from))/64 + 1
 	if words > uint64(max(some, 4*t.Len())) { // the bitmap would be larger than the slots and rows
 		return

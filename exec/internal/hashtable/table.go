@@ -49,7 +49,8 @@ type lookupBuffers struct {
 
 // A groupSlot is a hash table slot. Its low 32 bits are the group number plus 1, or 0 if the slot
 // is empty. Its high 32 bits are the upper half of the key's hash. The low bits of that half
-// determine where probing starts, and the rest rule out most other keys without comparing them.
+// determine where probing starts. The remaining bits rule out most other keys without a key
+// comparison.
 type groupSlot uint64
 
 func slotOf(group uint32, hash uint64) groupSlot {
@@ -62,8 +63,8 @@ func (s groupSlot) group() uint32 { return uint32(s) - 1 }
 // mayHaveHash reports whether the slot's key may have the given hash.
 func (s groupSlot) mayHaveHash(hash uint64) bool { return (uint64(s)^hash)>>32 == 0 }
 
-// hasOtherHash reports whether the slot has a key whose hash differs from the given one. The
-// product lets the caller test both conditions with one branch.
+// hasOtherHash reports whether the slot is occupied by a key whose hash differs from the given one.
+// It multiplies the two conditions, so that the caller can test both with one branch.
 func (s groupSlot) hasOtherHash(hash uint64) bool { return (uint64(s)^hash)>>32*uint64(uint32(s)) != 0 }
 
 // groupOrFirst returns the slot's group, or 0 if the slot is empty.
@@ -121,7 +122,7 @@ func (t *Table) groupRows(keys []arrow.Array, n int, out []uint32) error {
 	before := t.Len()
 	t.keyWords.setColumns(keys)
 	if t.rows.width = 1 + t.width; t.rows.width == 3 {
-		t.rows.width = 4 // pad the rows, or a third of them would span two cache lines
+		t.rows.width = 4 // pad the rows; otherwise a third of them would span two cache lines
 	}
 	if t.dense.addKeys(t, keys, n) {
 		t.groupDense(keys[0], n, out)
@@ -215,7 +216,8 @@ func (t *Table) findOrAddHashed(first int, hashes []uint64, out []uint32) error 
 			if !t.long {
 				continue
 			}
-			// Request the memory now, since the operator's account is updated only after the batch.
+			// Request the memory now, since the operator's account is not updated until the whole
+			// batch has been processed.
 			size := t.storeTexts(row)
 			if asked += size; size > 0 {
 				if err := vec.RequestMemory(t.mem, asked); err != nil {

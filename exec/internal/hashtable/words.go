@@ -16,7 +16,7 @@ import (
 type keyWords struct {
 	columns []wordColumn
 	width   int  // words per key
-	long    bool // the most recently converted rows include a long string
+	long    bool // set if the most recently converted rows include a long string
 	words   []uint64
 }
 
@@ -65,8 +65,8 @@ const (
 	// wordRows is the number of keys converted at a time, chosen so that they stay in the CPU
 	// cache.
 	wordRows = 1024
-	// maxEncodedBytes limits the bytes of nested values encoded at a time. Rows may share one long
-	// value, and each gets its own copy.
+	// maxEncodedBytes limits the bytes of nested values encoded at a time. The limit is needed
+	// because many rows may share one long value, and each row gets its own encoded copy.
 	maxEncodedBytes = 4 << 20
 )
 

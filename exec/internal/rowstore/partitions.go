@@ -33,8 +33,8 @@ const (
 	PartitionCount = 1 << partitionBits
 	// WriteBytes is how much a partition buffers before it writes a batch.
 	WriteBytes = 128 << 10
-	// MaxLevel is the deepest level of partitioning. Rows that are still in the same partition at
-	// this level most likely have the same hash.
+	// MaxLevel is the deepest level of partitioning. Rows that still share a partition at this
+	// level most likely have the same hash, so partitioning them again would not help.
 	MaxLevel = 5
 )
 
@@ -58,8 +58,8 @@ func partitionsIn(f *spill.File, env *op.Env, account *op.Account, level int) *P
 }
 
 // WriteSibling returns a second set of partitions, for rows of another schema. The callback named
-// fill adds the rows. The new partitions share this set's file and hold no memory afterward, so
-// they need not be closed.
+// fill adds the rows. The new partitions share this set's file and hold no memory once the call
+// returns, so they need not be closed.
 func (p *Partitions) WriteSibling(fill func(*Partitions) error) (*Partitions, error) {
 	s := partitionsIn(p.file, p.env, p.account, p.level)
 	err := fill(s)
@@ -79,8 +79,9 @@ func (p *Partitions) PartitionOf(hash uint64) int {
 	return int(hash>>(28-partitionBits*p.level)) & (PartitionCount - 1)
 }
 
-// Add stores the selected rows of batch b for which the callback named wanted returns true. The key
-// columns and the callback's argument are both indexed by position among the selected rows.
+// Add stores those selected rows of batch b for which the callback named wanted returns true. Both
+// the key columns and the callback's argument use the row's position among the selected rows as the
+// index.
 func (p *Partitions) Add(b *op.Batch, keys []arrow.Array, wanted func(i int) bool) error {
 	p.hashes = vec.Scratch(p.hashes, b.Len())
 	for i, k := range keys {

@@ -17,8 +17,8 @@ func Prefixes(a arrow.Array, o vec.SortOrder) func(row int32) uint64 {
 	return sortPrefixesAfter(0, a, o)
 }
 
-// sortPrefixesAfter is like Prefixes, but skips the given number of leading string bytes, which all
-// rows share.
+// sortPrefixesAfter is like Prefixes, but skips the given number of bytes at the start of each
+// string. All rows must share those bytes.
 func sortPrefixesAfter(same int, a arrow.Array, o vec.SortOrder) func(row int32) uint64 {
 	value := ValuePrefixes(a)
 	if same > 0 {

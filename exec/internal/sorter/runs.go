@@ -63,7 +63,7 @@ func (r *Runs) Add(cols []arrow.Array, rows []int32, bytes int64) error {
 }
 
 // Write writes a new run. The callback named fill produces the batches in sort order, and passes
-// each to the function that it is given.
+// each batch to the function that it receives as an argument.
 func (r *Runs) Write(fill func(put func(*op.Batch) error) error) (err error) {
 	if r.file == nil {
 		if r.file, err = spill.New(); err != nil {

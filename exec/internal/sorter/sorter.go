@@ -98,9 +98,9 @@ const (
 	MaxInsertionRows = 24
 )
 
-// sortByPrefix sorts one part of the rows with a radix sort. The argument named left is the number
-// of rows from the start of that part to the end of the whole sort. The slice named spare is
-// scratch space of the same length as the part.
+// sortByPrefix sorts one part of the rows with a radix sort. The "left" argument is the number of
+// rows that remain to be sorted, including that part. The "spare" slice is scratch space of the
+// same length as the part.
 func (s *Sorter) sortByPrefix(part, spare []prefixedRow, left int, offset keyOffset) {
 	if len(part) <= MaxInsertionRows {
 		s.insertionSort(part)

@@ -11,7 +11,8 @@ import (
 )
 
 // KeyBounds passes the values of an integer join key from the build side to a scan on the probe
-// side. Least and Most receive their range, and Least also their set.
+// side. Least and Most receive the minimum and maximum key. Least also receives the set of all
+// keys.
 type KeyBounds struct {
 	Key         int // index of the join key
 	Least, Most *connect.Bound
@@ -83,7 +84,7 @@ func (j *Join) recordedKeyBytes() (n int64) {
 	return n
 }
 
-// dropRecordedKeys limits the bounds to the range of the keys.
+// dropRecordedKeys discards the set of keys, so that only their range is published.
 func (j *Join) dropRecordedKeys() {
 	for i := range j.keyBounds {
 		if len(j.keyBounds[i].keys) > 0 {

@@ -38,7 +38,8 @@ func (t *buildSide) open(env *op.Env) {
 func (t *buildSide) rowCount() int { return t.seen + t.buffer.Len() }
 
 func (t *buildSide) bytes() int64 {
-	return t.table.Bytes() + t.buffer.Bytes() + 4*int64(t.groupRowCount+cap(t.from)+cap(t.order)) + int64(cap(t.matched))
+	return t.table.Bytes() + t.buffer.Bytes() + 4*int64(t.groupRowCount+cap(t.from)+cap(t.order)) +
+		int64(cap(t.matched))
 }
 
 // add adds the selected rows of b with the given keys. If the keep flag is false, only the keys are
@@ -91,7 +92,7 @@ func (t *buildSide) add(b *op.Batch, keys []arrow.Array, nullSafe []bool, keep, 
 	return t.buffer.AddRows(b, rows)
 }
 
-// rowsWithKey returns the rows whose keys can match, or nil if all can.
+// rowsWithKey returns the rows whose keys can match. It returns nil if every row can match.
 func rowsWithKey(keys []arrow.Array, nullSafe []bool, n int) []int32 {
 	some := false
 	for i, k := range keys {
@@ -293,7 +294,7 @@ func (p *rowPairs) probeRows(sel []int32) []int32 {
 	return p.rows
 }
 
-// hasEachProbeRowOnce reports whether the probe rows of the pairs are 0 to rows-1, in order.
+// hasEachProbeRowOnce reports whether the pairs contain every probe row exactly once, in order.
 func (p *rowPairs) hasEachProbeRowOnce(rows int) bool {
 	if len(p.probe) != rows {
 		return false

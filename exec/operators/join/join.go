@@ -9,8 +9,8 @@
 //   - As a broadcast join in the tasks of the probe side, which preserves the probe order. This
 //     method is used if the build side is small, if there is no key, or if the join is a subquery.
 //     A build side is small if it has at most 20,000 rows, or if it has at most a million rows and
-//     at most half as many as the probe side. It never applies if unmatched build rows are kept.
-//     The tasks of one process share one copy of the build side (shared.go).
+//     at most half as many as the probe side. A broadcast join is never used if unmatched build
+//     rows are kept. The tasks of one process share one copy of the build side (shared.go).
 //   - In one task, if unmatched build rows are kept and there is no key.
 //   - Otherwise with both sides partitioned by the hash of the keys.
 //
@@ -272,8 +272,8 @@ func (j *Join) findPairs(
 	return op.More, nil
 }
 
-// emitMatchingPairs filters the pending pairs and emits the matches. The end argument indicates
-// that all pairs for the probe rows before that index have been found.
+// emitMatchingPairs filters the pending pairs and emits the matches. All pairs must have been found
+// for the probe rows whose index is less than the end argument.
 func (j *Join) emitMatchingPairs(
 	ctx context.Context, b *op.Batch, end int, cond *pairCondition, out op.Output,
 ) (op.Flow, error) {

@@ -17,7 +17,7 @@ import (
 // probe-side values.
 type rangeBound struct {
 	env      *op.Env
-	after    bool        // the search method returns the position after equal values, not before
+	after    bool        // search returns the position after equal values, not before them
 	values   arrow.Array // value of each build row
 	computed int64       // size of the values array in bytes; not counted if the array is a build side column
 	null     vec.Validity
@@ -87,7 +87,7 @@ func (b *rangeBound) computeProbeValues(batch *op.Batch) error {
 }
 
 // search returns the first position in [from, to) whose value is greater than the probe row's
-// value. If the after field is false, an equal value also qualifies.
+// value. If the field named "after" is false, an equal value also qualifies.
 func (b *rangeBound) search(from, to, probe int) int {
 	var prefix uint64
 	if b.prefix != nil {

@@ -46,7 +46,7 @@ func (j *Join) spillIfShort() (err error) {
 		if keys := j.recordedKeyBytes(); keys > 0 && j.account.Set(held+keys) == nil {
 			return nil
 		}
-		j.dropRecordedKeys() // they only save time, so they must not cause an error
+		j.dropRecordedKeys() // the keys are only an optimization, so they must not cause an error
 		return j.recordMemory(held)
 	}
 	if !rowstore.AccountAndCheckSpill(j.env, j.account, j.memoryNeeded()) {

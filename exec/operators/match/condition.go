@@ -11,15 +11,15 @@ import (
 	"github.com/rainsql/rainsql/planner/dag/rowpattern"
 )
 
-// A condition is the definition of a variable, split into conjuncts by how cheaply they can be
-// tested. Evaluating an expression for a single row is much slower than looking up
-// a value that was computed for a chunk of rows.
+// A condition is the definition of a pattern variable. Its conjuncts are grouped by how cheaply
+// they can be tested. Evaluating an expression for a single row is much slower than looking up a
+// value that was computed for a chunk of rows.
 type condition struct {
-	filters     []operand // BOOL values
+	filters     []operand // conjuncts that are BOOL operands
 	comparisons []comparison
 	rest        *singleRow // the other conjuncts, or nil
-	// whole decides if a filter or comparison refers to a missing row or fails. The error may be
-	// one that an earlier conjunct guards against.
+	// whole is the entire condition. It is evaluated as a fallback when a filter or comparison
+	// fails or refers to a missing row, because an earlier conjunct may guard against that error.
 	whole *singleRow
 	ahead []int // the terms that use NEXT
 }
@@ -33,7 +33,7 @@ type operand struct {
 // A comparison compares two operands, as in B.price < A.price * 0.9.
 type comparison struct {
 	left, right operand
-	accepts     [3]bool // whether it is true if the left operand is less, equal or greater
+	accepts     [3]bool // the result if the left operand is less than, equal to or greater than the right
 
 	// The comparer is reused while both operands stay in the same chunks.
 	chunks  [2]arrow.Array
@@ -66,14 +66,14 @@ func (s *search) newSingleRow(e expr.Expr) (*singleRow, error) {
 	return &singleRow{ev: ev, terms: expr.Columns(e)}, err
 }
 
-// isCurrentRow reports whether a term in the definition of a variable starts from the row that is
-// being tested.
+// isCurrentRow reports whether a term in a variable's definition is relative to the row being
+// tested.
 func (s *search) isCurrentRow(t rowpattern.Term, variable int) bool {
 	return !t.First && t.Offset == 0 && slices.Contains(s.spec.Search.Sets[t.Set].Variables, variable)
 }
 
-// anchorOf returns the navigation that all terms of e have in common, if there is one. The zero
-// Term navigates to the current row.
+// anchorOf returns the navigation step that all terms of e share, if there is one. The zero Term
+// refers to the current row.
 func (s *search) anchorOf(e expr.Expr, variable int) (anchor rowpattern.Term, ok bool) {
 	for n, i := range expr.Columns(e) {
 		t := s.spec.Terms[i].Term
@@ -127,7 +127,8 @@ func (s *search) newCondition(variable int) (c *condition, err error) {
 	return c, err
 }
 
-// addComparison adds e to the comparisons of c and reports whether it has the required form.
+// addComparison adds e to the comparisons of c if e has the required form, and reports whether it
+// did.
 func (s *search) addComparison(c *condition, e expr.Expr, variable int) (ok bool, err error) {
 	call, ok := e.(*expr.Call)
 	if !ok || len(call.Args) != 2 {
@@ -151,7 +152,8 @@ func (s *search) addComparison(c *condition, e expr.Expr, variable int) (ok bool
 	return true, nil
 }
 
-// valueOf returns the value of an operand, or a nil array if its row is missing or it fails.
+// valueOf returns the value of an operand. The array is nil if the operand's row is missing or its
+// evaluation fails.
 func (s *search) valueOf(o *operand) (arrow.Array, int) {
 	row := s.navigate(&o.anchor, s.next())
 	if row == none {
@@ -161,7 +163,7 @@ func (s *search) valueOf(o *operand) (arrow.Array, int) {
 	return values, i
 }
 
-// test reports whether the last row of the match so far satisfies c.
+// test reports whether the last row of the current partial match satisfies c.
 func (s *search) test(c *condition) (bool, error) {
 	for i := range c.filters {
 		values, at := s.valueOf(&c.filters[i])

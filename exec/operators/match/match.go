@@ -172,7 +172,8 @@ func (m *Match) finishSpilled(ctx context.Context, i int, out op.Output) (err er
 	if err := m.spilled.EachBatch(i, push); err != nil {
 		return err
 	}
-	// The reload ends before any output, because a consumer may have to reload its own rows.
+	// End the reload before emitting any rows, because a downstream operator may need to reload its
+	// own rows.
 	endReload()
 	return part.finish(ctx, out)
 }

@@ -14,8 +14,8 @@ import (
 // A measuredAggregate computes an aggregate in MEASURES with an ordinary accumulator.
 //
 // With ONE ROW PER MATCH, each output row of a batch is a group. With ALL ROWS PER MATCH, there is
-// one accumulator per match, and its result is taken whenever it has received more rows. Either
-// way, each row of a match is added only once.
+// one accumulator per match, and its result is read again each time it has received more rows.
+// Either way, each row of a match is added only once.
 type measuredAggregate struct {
 	s      *search
 	term   *dag.MatchTerm
@@ -23,7 +23,7 @@ type measuredAggregate struct {
 	filter *expr.Evaluator // may be nil
 	reads  []int           // the columns that the inputs and the filter read
 	acc    expr.Accumulator
-	bytes  int64 // memory that the next call to the column method frees
+	bytes  int64 // bytes that will be freed by the next call to column()
 
 	// These rows have not been passed to the accumulator yet.
 	rows, variables []int32
@@ -68,7 +68,8 @@ func (a *measuredAggregate) releaseAccumulator() {
 	}
 }
 
-// addRow adds an output row that sees the rows of the current match before end.
+// addRow adds an output row whose aggregate covers the rows of the current match up to, but not
+// including, the end index.
 func (a *measuredAggregate) addRow(end int32, startsMatch bool) error {
 	rows := a.s.visibleRows(&a.term.Term, end)
 	if a.s.spec.Search.Output == rowpattern.OneRow {

@@ -7,22 +7,25 @@ import (
 	"github.com/rainsql/rainsql/planner/dag/rowpattern"
 )
 
-// A memo records the states in which the search has reached a Split. Reaching a state again is
-// pointless: either the search has failed from it, or it is in a loop that consumes no rows.
+// A memo records the states in which the search has reached a Split instruction. There is no need
+// to explore a state twice: either the search has already failed from that state, or it is in a
+// loop that consumes no rows.
 type memo struct {
-	// Without observed terms, a state is a bit. Each row from base onward has the same number of
-	// words, with one bit per Split.
+	// If there are no observed terms, each state is stored as one bit. Starting at the base row,
+	// every row has a fixed number of words, with one bit per Split instruction.
 	bits  []uint64
 	base  int32
 	words int
-	bitOf []int // by instruction
+	bitOf []int // indexed by instruction
 
-	// observed lists the terms through which conditions depend on how earlier rows were mapped.
+	// observed lists the terms that make a condition depend on the variables assigned to earlier
+	// rows.
 	observed []int
 	states   map[string]struct{}
 	key      []byte
 	bytes    int64
-	// freeSteps is the number of steps that an attempt takes before it uses the states field.
+	// freeSteps is the number of steps that a match attempt takes before it starts recording states
+	// in the map.
 	freeSteps int64
 
 	furthest int32 // the last row that has a state
@@ -31,7 +34,8 @@ type memo struct {
 // stateBytes is the overhead of an entry in memo.states.
 const stateBytes = 56
 
-// maxStatesCarriedOver limits the states that one attempt inherits from the failed ones before it.
+// maxStatesCarriedOver limits the number of states that a match attempt inherits from earlier
+// failed attempts.
 const maxStatesCarriedOver = 1 << 17
 
 func (m *memo) init(program rowpattern.Program) {
@@ -43,14 +47,14 @@ func (m *memo) init(program rowpattern.Program) {
 		}
 	}
 	m.words = (splits + 63) / 64
-	// Most attempts end after a few steps, which cost less than hashing their states. An empty loop
-	// needs every state to terminate.
+	// Most attempts end after a few steps, which is cheaper than hashing their states. However, a
+	// loop that consumes no rows terminates only if every state is recorded.
 	if !program.HasEmptyLoop() {
 		m.freeSteps = 48
 	}
 }
 
-// reset forgets all states. Later states must not be before the given row.
+// reset forgets all states. States recorded afterward must be at or after the given row.
 func (m *memo) reset(row int32) {
 	m.bits, m.base, m.furthest, m.bytes = m.bits[:0], row, none, 0
 	if len(m.states) > 64 { // clearing a map takes time proportional to its capacity
@@ -59,8 +63,8 @@ func (m *memo) reset(row int32) {
 	clear(m.states)
 }
 
-// forgetMatch forgets the states that may have led to the match of rows [from, to). States after
-// its end have failed, and would fail again.
+// forgetMatch forgets the states that may have led to the match of rows [from, to). It keeps the
+// states after the end of the match, because they have failed and would fail again.
 func (m *memo) forgetMatch(from, to int32) {
 	if len(m.observed) > 0 {
 		m.reset(from)
@@ -110,7 +114,8 @@ func (s *search) visit(pc int) (isNew bool, err error) {
 
 func appendInt(key []byte, v int32) []byte { return binary.AppendVarint(key, int64(v)) }
 
-// appendNavigationKey appends bytes that determine the term's value after any further rows.
+// appendNavigationKey appends the navigation term's state to a memo key. The state includes
+// everything that can affect the term's value as more rows are matched.
 func (s *search) appendNavigationKey(key []byte, t *rowpattern.Term) []byte {
 	rows := s.members[t.Set]
 	count := min(len(rows), t.Offset+1)

@@ -21,14 +21,14 @@ type writer struct {
 	batchRows int
 	measures  []*expr.Evaluator
 	terms     []int                // the terms that the measures read
-	measured  []*measuredAggregate // by term; nil unless the term is an aggregate
+	measured  []*measuredAggregate // indexed by term; nil unless the term is an aggregate
 
 	passed  []int32   // the input row of each output row
 	inMatch []int32   // for each output row, its index among the matched output rows, or none
 	indexes [][]int32 // for each navigation term, the index that it resolves to in each matched output row
 	numbers []int64   // the match number of each matched output row
 
-	keeps    bool // output the rows to retain as state, instead of the matches
+	keeps    bool // output the rows that must be kept as state, instead of the matches
 	context  int32
 	progress [dag.MatchProgressColumns + 1][]int64 // the last column is the timer
 }
@@ -92,7 +92,8 @@ func (w *writer) addMatch() error {
 	return nil
 }
 
-// addRow adds an output row whose running terms see the rows of the current match before end.
+// addRow adds an output row. Its running terms cover the rows of the current match up to, but not
+// including, the end index.
 func (w *writer) addRow(row, end int32, startsMatch bool) error {
 	for _, i := range w.terms {
 		if t := &w.spec.Terms[i].Term; t.Kind == rowpattern.Aggregate {

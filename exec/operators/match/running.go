@@ -13,13 +13,13 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// A runningAggregate is an aggregate in a condition. It keeps its state after each row of its set,
-// so that backtracking only has to drop states.
+// A runningAggregate is an aggregate in a condition. It saves a state for each row that it
+// aggregates, so backtracking only has to drop the latest states.
 type runningAggregate struct {
 	s      *search
 	call   *expr.AggCall
 	set    int
-	arg    *rowColumn     // NULL in the rows that the aggregate ignores
+	arg    *rowColumn     // NULL for rows that the aggregate ignores
 	states []runningState // computed on demand, so it may be shorter than the set
 }
 
@@ -126,7 +126,8 @@ func (r *runningAggregate) column() (arrow.Array, error) {
 	return vec.FromLiteral(r.s.env.Alloc, value, r.call.T, 1)
 }
 
-// appendKey appends bytes that determine the aggregate's value after any further rows.
+// appendKey appends the aggregate's state to a memo key. The state includes everything that can
+// affect the aggregate's value as more rows are matched.
 func (r *runningAggregate) appendKey(key []byte) ([]byte, error) {
 	state, err := r.state()
 	if r.call.Fn != "count" {

@@ -26,8 +26,8 @@ const stepsPerCheck = 4096
 // A search finds the matches in the partitions of a table.
 type search struct {
 	*table
-	conditions []*condition        // by variable
-	running    []*runningAggregate // by term; nil unless the term is an aggregate in a condition
+	conditions []*condition        // indexed by variable
+	running    []*runningAggregate // indexed by term; nil unless the term is an aggregate in a condition
 	setsOf     [][]int             // the sets that contain each variable
 	setUsers   [][]*runningAggregate
 	ahead      []int // the terms in MEASURES that use NEXT
@@ -51,7 +51,8 @@ type search struct {
 	outputBytes      int64
 }
 
-// A choice is a branch that remains to be tried, and the length of the path at that branch.
+// A choice is a backtracking point: an untried branch and the length of the path when that branch
+// was reached.
 type choice struct{ pc, length int32 }
 
 type outcome uint8
@@ -155,7 +156,8 @@ func (s *search) searchPartition(from, to int32, w *writer) error {
 	return w.keepRows(to, covered, false)
 }
 
-// resumeRow applies AFTER MATCH SKIP to the current match.
+// resumeRow returns the row at which the search resumes after the current match, as specified by
+// AFTER MATCH SKIP.
 func (s *search) resumeRow() (int32, error) {
 	search := &s.spec.Search
 	switch {
@@ -224,7 +226,8 @@ func outcomeOf(ok bool) outcome {
 	return failed
 }
 
-// execute runs one instruction. If the outcome is matched, the search continues at next.
+// execute runs one instruction. If its outcome is "matched", the search continues at the returned
+// instruction index.
 func (s *search) execute(pc int) (next int, result outcome, err error) {
 	switch in := &s.spec.Search.Program[pc]; in.Op {
 	case rowpattern.Split:
@@ -284,7 +287,8 @@ func (s *search) consume(pc, variable int) (outcome, error) {
 // next returns the index of the first row after the current partial match.
 func (s *search) next() int32 { return s.start + int32(len(s.path)) }
 
-// truncate undoes the mapping of all but the first rows of the match so far.
+// truncate shortens the current partial match to the given length, and undoes the mapping of the
+// removed rows.
 func (s *search) truncate(length int) {
 	for _, pc := range s.path[length:] {
 		for _, set := range s.setsOf[s.spec.Search.Program[pc].Arg] {
@@ -298,7 +302,8 @@ func (s *search) truncate(length int) {
 	s.path = s.path[:length]
 }
 
-// variableAt returns the variable that a row is mapped to, or none if it is not in the match.
+// variableAt returns the variable that a row is mapped to, or the constant none if the row is not
+// in the match.
 func (s *search) variableAt(row int32) int32 {
 	if row < s.start || row >= s.next() {
 		return none
@@ -306,7 +311,8 @@ func (s *search) variableAt(row int32) int32 {
 	return int32(s.spec.Search.Program[s.path[row-s.start]].Arg)
 }
 
-// visibleRows returns the rows of a term's set. A running term sees only the rows before end.
+// visibleRows returns the rows of a term's set. A running term sees only the rows before the end
+// index.
 func (s *search) visibleRows(t *rowpattern.Term, end int32) []int32 {
 	rows := s.members[t.Set]
 	if !t.Final && end < s.next() {
@@ -316,7 +322,8 @@ func (s *search) visibleRows(t *rowpattern.Term, end int32) []int32 {
 	return rows
 }
 
-// navigate returns the row that a term selects before it shifts, or none.
+// navigate returns the row that a term selects before its shift is applied. It returns the constant
+// none if there is no such row.
 func (s *search) navigate(t *rowpattern.Term, end int32) int32 {
 	rows := s.visibleRows(t, end)
 	switch {
@@ -346,7 +353,8 @@ func (s *search) readsFutureRow(terms []int) bool {
 	})
 }
 
-// checkLimits receives the number of steps that the current attempt has taken.
+// checkLimits checks the step limit, the memory limit and cancellation. The steps argument is the
+// number of steps that the current attempt has taken.
 func (s *search) checkLimits(steps int64) error {
 	s.nextCheck = s.steps + stepsPerCheck
 	reached := int64(max(s.memo.furthest, s.next()) - s.start)

@@ -19,7 +19,8 @@ func (s *search) restoreProgress() (row, covered int32) {
 	return rowAt(progress[0]), rowAt(progress[2])
 }
 
-// contextRows returns the number of rows before an attempt that a later epoch needs.
+// contextRows returns the number of rows that must be kept before the start of a match attempt, so
+// that a later epoch can resume it.
 func contextRows(spec *dag.Match) int32 {
 	rows := 0
 	if spec.Search.Program.Has(rowpattern.AtStart) { // retain one row, so that ^ cannot match again in a later epoch
@@ -33,9 +34,10 @@ func contextRows(spec *dag.Match) int32 {
 	return int32(rows)
 }
 
-// keepRows outputs the rows that are needed to resume the search at the given row, if the operator
-// is in that mode. Only the first row holds the progress, so the stored form of the other rows does
-// not change between epochs. isPending is set if the current attempt is undecided.
+// keepRows outputs the rows that are needed to resume the search at the given row. It does nothing
+// unless the writer is producing state rather than matches. Only the first row records the search's
+// progress, so the stored form of the other rows does not change between epochs. isPending is set
+// if the current attempt is undecided.
 func (w *writer) keepRows(resume, covered int32, isPending bool) error {
 	if !w.keeps || !w.isOpen {
 		return nil

@@ -30,7 +30,7 @@ type table struct {
 	parts []int32 // start of each partition, followed by the number of rows
 
 	labels     arrow.Array // the name of each variable
-	account    *op.Account // for the memory of the search, excluding the rows
+	account    *op.Account // tracks the search's memory, excluding the rows
 	owned      []arrow.Array
 	ownedBytes int64
 	evaluators []*expr.Evaluator
@@ -45,7 +45,7 @@ func (t *table) release() {
 	t.account.Close()
 }
 
-// own keeps a until the table is released.
+// own takes ownership of an array and keeps it until the table is released.
 func (t *table) own(a arrow.Array) arrow.Array {
 	const headerBytes = 256
 	t.owned, t.ownedBytes = append(t.owned, a), t.ownedBytes+headerBytes+int64(a.Len()*vec.ElementBytes(a.DataType()))
@@ -69,8 +69,8 @@ func (t *table) checkStopped() error {
 	return nil
 }
 
-// termColumn returns the values of a term that navigates. The indexes are variables for a
-// Classifier, and otherwise rows.
+// termColumn returns the values of a navigation term. The indexes refer to variables if the term is
+// a Classifier, and to rows otherwise.
 func (t *table) termColumn(term *dag.MatchTerm, indexes []int32) (arrow.Array, error) {
 	switch term.Kind {
 	case rowpattern.Value:
@@ -90,10 +90,10 @@ func (t *table) termColumn(term *dag.MatchTerm, indexes []int32) (arrow.Array, e
 	return b.NewArray(), nil
 }
 
-// null marks a NULL in the argument of integers.
+// null is the sentinel that represents NULL in the values passed to the integers method.
 const null = -1 << 63
 
-// integers returns a column of a type whose values have the layout of int64.
+// integers builds a column from int64 values. The column's type must be stored as int64.
 func (t *table) integers(typ types.Type, values []int64) arrow.Array {
 	b := vec.NewFixedBuilder[int64](t.env.Alloc, typ.Arrow(), len(values))
 	for i, v := range values {
@@ -150,7 +150,7 @@ func (t *table) overInput(e expr.Expr) (*rowColumn, error) {
 	})
 }
 
-// overTerms returns the rowColumn for an expression whose terms all shift from the same row.
+// overTerms returns the rowColumn for an expression whose terms are all relative to the same row.
 func (t *table) overTerms(e expr.Expr) (*rowColumn, error) {
 	return t.newRowColumn(e, func(from, to int32) (cols []arrow.Array, err error) {
 		cols = make([]arrow.Array, len(t.spec.Terms))
@@ -172,7 +172,8 @@ func (t *table) overTerms(e expr.Expr) (*rowColumn, error) {
 	})
 }
 
-// shift returns the row at a distance from the given one, or none if it is not in [from, to).
+// shift returns the row at the given offset from another row. It returns the constant none if the
+// result is outside [from, to).
 func shift(row int32, by int, from, to int32) int32 {
 	if at := int64(row) + int64(by); row != none && at >= int64(from) && at < int64(to) {
 		return int32(at)
@@ -193,7 +194,7 @@ func (c *rowColumn) eval(from, to int32) (arrow.Array, error) {
 	return c.t.own(values), nil
 }
 
-// at returns the array and the index that hold the value of a row. The table owns the array.
+// at returns the array and index where a row's value is stored. The table owns the array.
 func (c *rowColumn) at(row int32) (values arrow.Array, i int, err error) {
 	n := row / chunkRows
 	if c.chunks[n] == nil && !c.failed[n] {

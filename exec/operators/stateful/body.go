@@ -9,9 +9,9 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// chunkRows is the target number of rows for one run of a body. Once it is reached, the run ends at
-// the next key boundary. The value is large enough to amortize the cost of starting the operators,
-// and small enough to keep their tables in the CPU cache.
+// chunkRows is the target number of rows for one run of a body. Once the target is reached, the run
+// ends at the next key boundary. The value is large enough to amortize the cost of starting the
+// operators, and small enough to keep their tables in the CPU cache.
 const chunkRows = 8192
 
 // A body runs a dag.Body repeatedly. A run starts when the first batch is pushed, and ends when the

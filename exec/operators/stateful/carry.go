@@ -15,10 +15,11 @@ type carrier struct {
 	in           *input
 	rows         *feed
 	output, keep *body
-	updates      *sorter // kept rows minus stored rows, for the keys of the current chunk
+	updates      *sorter // the current chunk's state changes: rows to keep minus rows already stored
 
-	// The following are nil without timers. A timer's key is its time, in the key group of the key
-	// to wake up. Its row is that key.
+	// The following fields are nil if the operator has no timers. A timer is stored as an entry
+	// whose key is the firing time and whose row is the key to wake up. The entry belongs to the
+	// key group of the key to wake up.
 	dueTimes *sorter // the times of the kept rows, by key, for the current chunk
 	timers   *sorter
 }
@@ -47,7 +48,7 @@ func (o *Operator) carry(ctx context.Context) error {
 		return err
 	}
 	section := o.task.Changes.Section(o.spec.TimerState)
-	section.DropExpired(math.MinInt64) // a NULL time sorts before that bound
+	section.DropExpired(math.MinInt64) // drops timers with a NULL time, which sorts before MinInt64
 	if err := c.timers.drain(ctx, section.Add); err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 
 // Chunked is the operator for a dag.Chunked.
 type Chunked struct {
-	owner Operator // holds only what a body needs
+	owner Operator // has only the fields that a body needs
 	spec  *dag.Chunked
 	body  *body
 	rows  int
@@ -26,7 +26,7 @@ func NewChunked(spec *dag.Chunked, newOperator func(dag.Spec) op.Operator) *Chun
 	c := &Chunked{owner: Operator{task: Task{NewOperator: newOperator}}, spec: spec, limit: chunkedRows}
 	for _, o := range spec.Body {
 		if w, ok := o.Spec.(*dag.Window); ok && window.IsHashable(w) {
-			c.limit = vec.MaxBatchRows / 2 // such a window need not copy a chunk that is a single batch
+			c.limit = vec.MaxBatchRows / 2 // a hashed window avoids a copy if the chunk is a single batch
 		}
 	}
 	return c

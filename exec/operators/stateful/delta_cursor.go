@@ -6,9 +6,9 @@ import (
 	"github.com/rainsql/rainsql/exec/state"
 )
 
-// A deltaCursor reads the epoch's changes to an input. An operator seeks the key that a keySource
-// has just passed, so the cursor takes that key's entries from the source when it can. A real seek
-// would search every spilled run and read its blocks a second time.
+// A deltaCursor reads the epoch's changes to an input. Operators usually seek the key that a
+// keySource has just read, so the cursor reuses the source's entries for that key when it can. A
+// real seek would search every spilled run and read its blocks a second time.
 type deltaCursor struct {
 	*state.Cursor
 	source   *keySource // may be nil
@@ -57,7 +57,7 @@ func (s *keySource) keepEntry() {
 	s.passedBytes += passedEntryBytes + len(s.cursor.Entry.Data)
 }
 
-// entriesOf returns all entries of a key. ok is false if the source does not know them.
+// entriesOf returns all entries of a key. ok is false if the source has not retained them.
 func (s *keySource) entriesOf(key []byte) (_ []state.Entry, ok bool) {
 	if s == nil || s.err != nil || s.cursor.Err() != nil {
 		return nil, false

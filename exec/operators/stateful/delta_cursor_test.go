@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/exec/state"
 )
 
-// Wherever its source is, a deltaCursor returns the same entries as a plain cursor. Key 4 is too
-// large for the source to keep.
+// A deltaCursor returns the same entries as a plain cursor, regardless of its source's position.
+// Key 4 has too much data for the source to retain.
 func TestDeltaCursorMatchesPlainCursor(t *testing.T) {
 	var b state.Buffer
 	for key, rows := range []int{0, 1, 3, 0, maxPassedBytes / passedEntryBytes, 2, 0} {

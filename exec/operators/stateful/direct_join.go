@@ -45,8 +45,8 @@ func (d *directJoin) push(ctx context.Context, input int, b *op.Batch, out op.Ou
 	return err
 }
 
-// neededRows selects the rows that must be stored or can match a stored row. It returns nil if
-// there are none.
+// neededRows selects the rows that must be stored or that can match a stored row. It returns nil if
+// no row qualifies.
 func (d *directJoin) neededRows(input int, b *op.Batch) *op.Batch {
 	in, earliest, latest := d.inputs[input].spec, d.spec.Direct.Earliest[input], d.latest[1-input]
 	if in.Expiry == nil || earliest < 0 && latest != math.MinInt64 {

@@ -27,7 +27,7 @@ type emitter struct {
 	enough        bool
 }
 
-// add adds as many copies of a row as the absolute value of weight. Each copy has weight 1 or -1.
+// add adds |weight| copies of a row. Each copy has weight 1 or -1.
 func (e *emitter) add(ctx context.Context, row []byte, weight int64) error {
 	return e.addTagged(ctx, row, weight, 0)
 }

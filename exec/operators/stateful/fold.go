@@ -6,19 +6,20 @@ import (
 	"github.com/rainsql/rainsql/exec/state"
 )
 
-// A folding implements dag.Fold.
+// A folding holds the working state of an operator that implements dag.Fold.
 type folding struct {
 	*Operator
 	in            *input
 	merge         *feed
 	before, after *feed                 // these feeds compute the old and the new results
 	isClosed      func(key []byte) bool // see closingKeys
-	// fresh replaces the after feed if no result of the chunk replaces an earlier one.
+	// fresh is used instead of the "after" feed when the chunk's results are all new, so that none
+	// of them replaces an earlier result.
 	fresh       *feed
 	replaces    bool
 	mergedBytes int
 
-	// The sorters hold the keys of the current chunk.
+	// These sorters hold rows only for the keys of the current chunk.
 	merged  *sorter // new stored rows
 	updates *sorter // new stored rows minus old ones
 	changes *sorter // new results minus old ones
@@ -59,7 +60,7 @@ func (f *folding) followsUpdates() bool { return f.spec.Closing == nil && !f.spe
 // visit passes a key's stored row to the merge body, followed by the key's input rows.
 func (f *folding) visit(ctx context.Context, key []byte) error {
 	rows := f.merge
-	if f.isClosed(key[1:]) { // nothing is stored, and the result's body merges the rows itself
+	if f.isClosed(key[1:]) { // the key is closed, so store nothing and let the result body merge the rows
 		rows = f.fresh
 	}
 	for f.in.stored.SeekKey(key); f.in.stored.Next(); {
@@ -123,7 +124,8 @@ func (f *folding) addResult(ctx context.Context, row []byte) error {
 	return f.fresh.add(ctx, row, 1)
 }
 
-// keep stores a merged row of an open window, or of an operator that replays its results.
+// keep writes a merged row to the state. The row belongs to an open window or to an operator that
+// replays its results.
 func (f *folding) keep(ctx context.Context, e state.Entry) error {
 	if f.spec.Closing == nil {
 		if err := f.addResult(ctx, e.Row()); err != nil {

@@ -99,15 +99,15 @@ type keySource struct {
 	copyTo *state.SectionWriter // receives the entries that the cursor passes; may be nil
 	err    error
 
-	// If keepsEntries is set, passed holds the entries of the last key, unless their size in
-	// passedBytes exceeds maxPassedBytes.
+	// If keepsEntries is set, the passed field holds the entries of the previous key, unless their
+	// total size (passedBytes) exceeds maxPassedBytes.
 	keepsEntries bool
 	passed       []state.Entry
 	passedBytes  int
 
-	// When iterating over stored keys, the source scans the same key range in each key group from
-	// group to lastGroup. The range starts at the from key and continues as long as the within
-	// function returns true. Neither of these includes the key group prefix.
+	// When iterating over stored keys, the source scans the same key range in every key group in
+	// [group, lastGroup]. The range starts at the "from" key and continues as long as the "within"
+	// function returns true. Both use keys without the key group prefix.
 	group, lastGroup int
 	from             []byte
 	within           func(key []byte) bool
@@ -134,8 +134,8 @@ func keysOf(c *state.Cursor, copyTo *state.SectionWriter) *keySource {
 // includes reports whether the key that eachKey is visiting came from this source.
 func (s *keySource) includes(key []byte) bool { return bytes.Equal(s.last, key) }
 
-// storedKeys returns the task's stored keys that are not less than the from key and that the within
-// function accepts.
+// storedKeys returns the task's stored keys, starting at the "from" key and continuing while the
+// "within" function returns true.
 func (o *Operator) storedKeys(stored *state.Cursor, from []byte, within func(key []byte) bool) *keySource {
 	s := &keySource{cursor: stored.Clone(), group: -1, from: from, within: within}
 	for g := range state.KeyGroups {

@@ -33,7 +33,7 @@ type rowSet = iter.Seq[weightedRow]
 type joinSide struct {
 	*input
 	key    []byte
-	replay bool // the stored rows count as inserted
+	replay bool // treat the stored rows as insertions
 	err    error
 }
 
@@ -145,7 +145,7 @@ type taggedRow struct {
 	tag int64
 }
 
-// newTerms returns nil if the join does not have the given body.
+// newTerms returns a collector of terms for the given body, or nil if the join has no such body.
 func (o *Operator) newTerms(
 	ctx context.Context, spec dag.Body, left, right *joinSide, out op.Output, changes *sorter,
 ) *terms {
@@ -266,8 +266,8 @@ func (t *terms) addRowTerms(ctx context.Context) error {
 	if err != nil || !changed {
 		return err
 	}
-	// The positive and negative terms for a piece are computed in the same run, so their common
-	// rows cancel out.
+	// The positive and negative terms for each piece of the left rows are computed in the same run,
+	// so the rows that they have in common cancel out.
 	return add(left.unchanged(), func(piece []weightedRow) error {
 		return errors.Join(t.addTerm(ctx, piece, 1, after), t.addTerm(ctx, piece, -1, before))
 	})

@@ -18,7 +18,7 @@ type leaderFilter struct {
 	order []dag.SortKey
 
 	groups       []uint32
-	starts       []int32 // offset in byGroup of each group
+	starts       []int32 // start of each group in the byGroup slice
 	byGroup, sel []int32
 	outranked    []bool
 }
@@ -77,7 +77,7 @@ func (f *leaderFilter) groupRows(mem memory.Allocator, b *op.Batch) (int, error)
 	return table.Len(), err
 }
 
-// sortByGroup sets byGroup and starts with a counting sort.
+// sortByGroup fills the byGroup and starts slices using a counting sort.
 func (f *leaderFilter) sortByGroup(b *op.Batch, count int) {
 	f.starts, f.byGroup = vec.Scratch(f.starts, count+2), vec.Scratch(f.byGroup, b.Len())
 	clear(f.starts)

@@ -8,12 +8,12 @@ import (
 	"github.com/rainsql/rainsql/exec/state"
 )
 
-// newBits implements dag.NewBits. A stored entry has only the mask as its row. Each entry adds at
-// least one bit, which limits the number of entries of a key.
+// newBits implements dag.NewBits. The row of a stored entry consists of just the bit mask. Each
+// entry adds at least one bit, which limits the number of entries of a key.
 func (o *Operator) newBits(ctx context.Context) error {
 	in := o.inputs[0]
 	var data []byte
-	stored := deltaCursor{Cursor: in.stored} // without a source, it is a plain cursor
+	stored := deltaCursor{Cursor: in.stored} // a deltaCursor without a source acts as a plain cursor
 	return o.eachKey(ctx, []*keySource{in.changedKeys()}, func(key []byte) error {
 		seen, _ := unionOfMasks(&stored, key)
 		arrived, last := unionOfMasks(in.delta, key)

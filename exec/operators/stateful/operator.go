@@ -37,7 +37,7 @@ type Operator struct {
 	env  *op.Env
 
 	inputs   []*input
-	direct   *directJoin // nil unless the spec has one
+	direct   *directJoin // nil unless the spec has a direct join
 	finished int
 	out      *emitter
 	steps    int

@@ -16,7 +16,7 @@ type recomputer struct {
 	before, after *feed
 	fresh         *feed   // for keys without stored rows, whose output needs no comparison; may be nil
 	changes       *sorter // new output minus old output, for the keys of the current chunk
-	trims         bool    // rows beyond the limit are dropped from the state
+	trims         bool    // drop rows beyond the limit from the state
 
 	// The following are nil unless the output is stored.
 	storedOutput  *state.Cursor
@@ -73,7 +73,7 @@ func (r *recomputer) visitKeys(ctx context.Context) (err error) {
 	if !r.spec.Total {
 		err = r.eachKey(ctx, sources, func(key []byte) error { return r.visit(ctx, key) })
 	} else if sources[0].key != nil || r.spec.Replay || !r.hasStoredOutput(onlyKey) {
-		if err = r.after.body.start(ctx); err == nil { // the body must run even without rows
+		if err = r.after.body.start(ctx); err == nil { // the body must run even if there are no input rows
 			err = r.visit(ctx, onlyKey)
 		}
 	}
@@ -160,7 +160,7 @@ type rowLimit struct {
 	left            int64
 	unlimited, ties bool
 	last            []byte // sort keys of the last row taken
-	reached         bool   // no later row is selected
+	reached         bool   // the limit has been reached, so no later row is selected
 }
 
 // take returns how many copies of the next row fit within the limit, given the number of copies

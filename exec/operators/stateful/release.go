@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// passOrHold outputs the rows of a batch that a dag.Release need not store, and adds the other rows
-// to its input.
+// passOrHold splits a batch for a dag.Release. Rows that need not be stored are output immediately,
+// and the rest are added to the operator's input.
 func (o *Operator) passOrHold(ctx context.Context, b *op.Batch, out op.Output) error {
 	in := o.inputs[0]
 	key := b.Cols[in.spec.Keys[0]]

@@ -43,16 +43,17 @@ type sorter struct {
 	data    []byte
 	hashes  []uint64
 
-	// best holds the key and the sort keys of the first row so far for some recent keys. It is nil
-	// unless only the first row of each key is needed.
+	// best caches, for some recent keys, the key and sort keys of the lowest-sorting row seen so
+	// far. It is nil unless only the first row of each key is needed.
 	best *[bestRowSlots][]byte
-	// leaders selects the rows of a batch that can be among the first of their keys. It may be nil.
+	// leaders filters out the rows of a batch that cannot be among the first rows of their key. It
+	// may be nil.
 	leaders *leaderFilter
 }
 
 const bestRowSlots = 1024
 
-// keepFirst allows the sorter to drop the rows that a dag.StateInput with a Limit does not need.
+// keepFirst allows the sorter to drop rows that are beyond the Limit of a dag.StateInput.
 func (s *sorter) keepFirst(in *dag.StateInput) {
 	if s.buffer.Limit, s.buffer.Ties = in.Limit, in.Ties; in.Limit == 1 && len(in.Keys) > 0 {
 		s.best = new([bestRowSlots][]byte)
@@ -62,8 +63,8 @@ func (s *sorter) keepFirst(in *dag.StateInput) {
 	}
 }
 
-// isOutranked reports whether an earlier row with the same key sorts before a row. prefix holds the
-// row's key and sort keys.
+// isOutranked reports whether a previously added row with the same key sorts before the given row.
+// The prefix argument holds the given row's key and sort keys.
 func (s *sorter) isOutranked(prefix []byte, keyEnd int, hash uint64) bool {
 	best := &s.best[hash%bestRowSlots]
 	if bytes.HasPrefix(*best, prefix[:keyEnd]) && bytes.Compare(*best, prefix) < 0 {

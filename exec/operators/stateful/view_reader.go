@@ -17,7 +17,7 @@ type ViewReader struct {
 	spec    *dag.ViewScan
 	runs    *state.Reader
 	cursor  *state.Cursor // nil until the first call of Next
-	left    int64         // the part of the current entry's weight that remains to be output
+	left    int64         // copies of the current entry that remain to be output
 	decoder *emitter
 	batch   *op.Batch // set by the decoder
 }

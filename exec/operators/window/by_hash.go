@@ -13,9 +13,9 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// IsHashable reports whether every function is the minimum or maximum of an exact column over a
-// whole partition. Those results do not depend on the order of the rows, so a hash aggregation can
-// compute them without sorting and without frames.
+// IsHashable reports whether every window function is a min or max over a whole partition, on a
+// column with an exact type. Those results do not depend on the order of the rows, so a hash
+// aggregation can compute them without sorting and without frames.
 func IsHashable(spec *dag.Window) bool {
 	return len(spec.Order) == 0 && !slices.ContainsFunc(spec.Items, func(it dag.WindowItem) bool {
 		if it.Agg == nil || it.Frame.Start.Kind != dag.UnboundedPreceding ||

@@ -33,7 +33,8 @@ func (a *windowAggregate) pickedValues() (arrow.Array, error) {
 	return vec.Take(a.w.env.Alloc, a.args[0], idx)
 }
 
-// findNearest finds the first or last row of each frame for which the wanted function returns true.
+// findNearest finds the first or last row of each frame for which the "wanted" predicate returns
+// true.
 func (a *windowAggregate) findNearest(idx []int32, wanted func(at int) bool, last bool) {
 	near := make([]int32, a.n) // for each row, the nearest wanted row in the search direction
 	none := int32(a.n)

@@ -67,8 +67,8 @@ func (r *windowRows) setCountedEnds(f dag.Frame, out *rowFrames) {
 		from, to := r.partitionBounds(at)
 		first, last := int(r.peer[from]), int(r.peer[to-1]) // first and last peer group of the partition
 		here := int(r.peer[at])
-		// end returns the position of bound b. The after argument is 0 for the start of a frame and
-		// 1 for its end.
+		// end returns the position of bound b. The "after" argument is 0 for the start of a frame
+		// and 1 for its end.
 		end := func(b dag.Bound, after int) int32 {
 			k := int(min(b.Offset, int64(r.n)))
 			switch b.Kind {
@@ -114,8 +114,8 @@ func (r *windowRows) setRangeEnds(f dag.Frame, out *rowFrames) error {
 }
 
 // moveEndsToLimit moves each row's frame bound to the first key that is at or after the row's limit
-// value. If the beyond flag is set, the key must be strictly after the limit. Rows with a NULL key
-// keep their bound and are never within another row's limit.
+// value. If the "beyond" flag is set, the key must be strictly after the limit. Rows with a NULL
+// key keep their bound and are never within another row's limit.
 func (r *windowRows) moveEndsToLimit(column int, beyond bool, ends []int32) error {
 	key := r.w.spec.Order[0]
 	compare := vec.Comparer(r.cols[key.Column], r.cols[column])

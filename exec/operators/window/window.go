@@ -132,7 +132,8 @@ func (w *Window) Finish(ctx context.Context, _ int, out op.Output) error {
 	return w.emitResults(ctx, rows, results, rank, out)
 }
 
-// accountForResult charges a result column to the account. A small input may exceed the limit.
+// accountForResult charges a result column to the account. Exceeding the memory limit is not an
+// error if the input is small.
 func (w *Window) accountForResult(col arrow.Array) error {
 	if err := w.account.Add(vec.Bytes(col)); err != nil && w.buffer.Bytes() > rowstore.MinBytesBeforeSpill(w.env) {
 		return err
@@ -140,8 +141,8 @@ func (w *Window) accountForResult(col arrow.Array) error {
 	return nil
 }
 
-// emitResults pushes the rows together with their results. rank holds the index of each row's
-// results.
+// emitResults pushes the rows together with their results. The rank slice maps each row to the
+// index of its results.
 func (w *Window) emitResults(
 	ctx context.Context, rows *windowRows, results []arrow.Array, rank []int32, out op.Output,
 ) error {

@@ -233,8 +233,8 @@ func (w *partLink) forwardMessages() {
 	}
 }
 
-// encodeAndDecode round-trips a message through a frame. It preserves the origin of the rows, which
-// frames do not carry.
+// encodeAndDecode round-trips a message through a frame. Frames do not carry the origin of the
+// rows, so it is preserved separately.
 func (w *partLink) encodeAndDecode(
 	m exchange.Message, enc *frame.Encoder, dec *frame.Decoder,
 ) (exchange.Message, error) {
@@ -258,8 +258,8 @@ func (w *partLink) encodeAndDecode(
 	return exchange.Message{Batch: b, Split: m.Split}, nil
 }
 
-// releaseMessages discards messages until the producer is done, which happens at the latest when
-// its part is closed.
+// releaseMessages discards messages until the producer is done. Closing the producer's part
+// guarantees that it finishes.
 func (w *partLink) releaseMessages() {
 	for m := range w.way {
 		m.Release()

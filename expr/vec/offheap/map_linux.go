@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// hugePage is the size of a transparent huge page. The kernel commits it as a whole, which takes
-	// a third of the time that its small pages would.
+	// hugePage is the size of a transparent huge page. The kernel commits it as a whole, which
+	// takes a third of the time that its small pages would.
 	hugePage = 2 << 20
 	// regionBytes is the amount of address space that is reserved at a time for smaller blocks.
 	regionBytes = 64 << 20
@@ -34,7 +34,8 @@ var mappings struct {
 }
 
 func mapAnonymous(size, flags int) []byte {
-	p, err := unix.MmapPtr(-1, 0, nil, uintptr(size), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE|flags)
+	p, err := unix.MmapPtr(-1, 0, nil, uintptr(size), unix.PROT_READ|unix.PROT_WRITE,
+		unix.MAP_ANON|unix.MAP_PRIVATE|flags)
 	if err != nil {
 		return nil
 	}
@@ -46,7 +47,7 @@ func mapMemory(size int) (b []byte) {
 	if size = pages(size); size >= hugePage {
 		return register(mapAnonymous(size, 0))
 	}
-	// Committing all pages in one call is much cheaper than a fault for each.
+	// committing all pages at once is much cheaper than one page fault per page
 	if b = takeFromRegion(size); b == nil {
 		return register(mapAnonymous(size, unix.MAP_POPULATE))
 	}
@@ -102,7 +103,8 @@ func remapMemory(b []byte, size int) []byte {
 		return nil
 	}
 	size = pages(size)
-	p, err := unix.MremapPtr(unsafe.Pointer(unsafe.SliceData(b)), uintptr(cap(b)), nil, uintptr(size), unix.MREMAP_MAYMOVE)
+	p, err := unix.MremapPtr(unsafe.Pointer(unsafe.SliceData(b)), uintptr(cap(b)), nil, uintptr(size),
+		unix.MREMAP_MAYMOVE)
 	if err != nil {
 		register(b[:cap(b)])
 		return nil

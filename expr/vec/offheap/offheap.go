@@ -15,8 +15,8 @@ import (
 const MinBytes = 64 << 10
 
 // A process is limited to about 65,000 mappings, and the Go heap needs some of them. Each allocator
-// therefore creates at most mostSmall small mappings. The constant named small is the size below
-// which a mapping counts as small.
+// therefore creates at most mostSmall small mappings. A mapping counts as small if its size is
+// below the "small" constant.
 const (
 	mostSmall = 16_000
 	small     = 4 << 20

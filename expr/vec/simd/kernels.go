@@ -4,18 +4,18 @@ package simd
 
 import "unsafe"
 
-// validUTF8Vector validates the given positive number of 32-byte blocks, followed by the tail.
+// validUTF8Vector validates one or more 32-byte blocks, followed by the tail.
 //
 //go:noescape
 func validUTF8Vector(data *byte, blocks int, tail *[vectorBytes]byte) bool
 
-// findCandidateVector returns the first of blocks*32 offsets at which the first, middle and last byte
-// of sep match, or blocks*32 if there is none. It reads blocks*32+n-1 bytes of data.
+// findCandidateVector returns the first of blocks*32 offsets at which the first, middle and last
+// byte of sep match, or blocks*32 if there is none. It reads blocks*32+n-1 bytes of data.
 //
 //go:noescape
 func findCandidateVector(data *byte, blocks int, sep *byte, n int) int
 
-// unpackBitsVector decodes a positive number of groups of eight values.
+// unpackBitsVector decodes one or more groups of eight values.
 //
 //go:noescape
 func unpackBitsVector(dst *int32, data *byte, groups, width int)
@@ -26,13 +26,13 @@ func unpackBitsVector(dst *int32, data *byte, groups, width int)
 //go:noescape
 func boundsVector(values unsafe.Pointer, blocks, size int, lanes *[8]uint64)
 
-// widenVector sign-extends a positive number of groups of 16 values.
+// widenVector sign-extends one or more groups of 16 values.
 //
 //go:noescape
 func widenVector(dst *int64, src unsafe.Pointer, groups, size int)
 
-// sumVector adds a positive number of groups of eight values. For each lane, it stores the sum of the
-// upper halves with their sign bits flipped, and then the wrapped sum of the values.
+// sumVector adds one or more groups of eight values. For each lane, it stores the sum of
+// the upper halves with their sign bits flipped, and then the wrapped sum of the values.
 //
 //go:noescape
 func sumVector(values *int64, groups int, lanes *[2][4]int64)

@@ -31,7 +31,7 @@ func Bounds[T Integer](values []T) (least, most T) {
 	return least, most
 }
 
-// Widen converts each element of src to the same element of dst.
+// Widen converts each element of src and stores it at the same index in dst.
 func Widen[T Integer](dst []int64, src []T) {
 	const step = 16
 	dst = dst[:len(src)]
@@ -55,8 +55,8 @@ func Sum(values []int64) (high, low int64) {
 		for i := range 4 {
 			high, low = high+lanes[0][i], low+lanes[1][i]
 		}
-		// AVX2 has no arithmetic shift of 64 bits, so the values were biased by 2⁶³. The second
-		// sum adds the whole values, modulo 2⁶⁴.
+		// AVX2 has no 64-bit arithmetic shift, so the values were biased by 2⁶³. The second sum is
+		// the sum of the full 64-bit values, modulo 2⁶⁴.
 		high -= int64(done) << 31
 		low -= high << 32
 		values = values[done:]
@@ -67,15 +67,16 @@ func Sum(values []int64) (high, low int64) {
 	return high, low
 }
 
-// MarkInRange sets bit i%32 of marks[i/32] to whether values[i]-low, as an unsigned number of the
-// same size, is at most width. It handles a prefix of the values and returns its length, which is a
-// multiple of 32 and may be 0.
+// MarkInRange sets bit i%32 of marks[i/32] if values[i]-low <= width, using an unsigned comparison
+// of the same size, and clears the bit otherwise. It processes only a prefix of the values and
+// returns the prefix length, which is a multiple of 32 and may be 0.
 func MarkInRange[T Integer](marks []uint32, values []T, low, width T) int {
 	words := min(len(marks), len(values)/32)
 	if !hasVectors() || words == 0 {
 		return 0
 	}
-	// Flipping the sign bits turns the unsigned comparison into the signed one that AVX2 has.
+	// AVX2 has only signed comparisons. Flipping the sign bits makes them act as unsigned
+	// comparisons.
 	size := int(unsafe.Sizeof(low))
 	sign := T(1) << (8*size - 1)
 	markInRangeVector(&marks[0], unsafe.Pointer(&values[0]), words, size, int64(low^sign), int64(width^sign))

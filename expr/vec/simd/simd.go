@@ -15,7 +15,7 @@ func ValidUTF8(b []byte) bool {
 	if !hasVectors() || len(b) < vectorBytes {
 		return utf8.Valid(b)
 	}
-	// The tail always ends with a zero, which exposes a truncated last character.
+	// The tail always ends with a zero byte, so a truncated last character is detected.
 	var tail [vectorBytes]byte
 	blocks := len(b) / vectorBytes
 	copy(tail[:], b[blocks*vectorBytes:])
@@ -40,15 +40,15 @@ func Index(s, sep []byte) int {
 		}
 		from++
 	}
-	// bytes.Index handles the tail, and input with so many near matches that verifying each of them
-	// would take quadratic time.
+	// Fall back to bytes.Index for the tail. It also handles input with so many near matches that
+	// verifying each one would take quadratic time.
 	if at := bytes.Index(s[from:], sep); at >= 0 {
 		return from + at
 	}
 	return -1
 }
 
-// maxUnpackedWidth is the widest value that fits in four bytes at any bit offset.
+// maxUnpackedWidth is the largest bit width at which a value fits in four bytes at any bit offset.
 const maxUnpackedWidth = 25
 
 // UnpackBits decodes a prefix of the little-endian bit-packed values in data, and returns how many

@@ -7,8 +7,8 @@ import (
 	"unicode/utf8"
 )
 
-// TestValidUTF8 places every sequence of four boundary bytes across a block boundary and at the end
-// of the input.
+// TestValidUTF8 builds every four-byte sequence from a set of edge-case byte values. It tests each
+// sequence across a block boundary and at the end of the input.
 func TestValidUTF8(t *testing.T) {
 	edges := []byte{
 		0, 0x7f, 0x80, 0x8f, 0x90, 0x9f, 0xa0, 0xbf, 0xc0, 0xc1, 0xc2, 0xdf, 0xe0, 0xe1, 0xec, 0xed, 0xee, 0xef,

@@ -12,7 +12,8 @@ type Table struct {
 	Events int64  `json:"events"` // total number of events of all kinds
 	Rate   int64  `json:"rate"`   // events per second
 	Seed   uint64 `json:"seed"`   // see New
-	// One of Kinds; if empty, the table has events of all kinds, in the format that Lines writes.
+	// Kind is one of the names in Kinds. If it is empty, the table has events of all kinds, in the
+	// format that Lines writes.
 	Kind string `json:"kind,omitempty"`
 }
 

@@ -66,9 +66,9 @@ func main() {
 		[]*analysis.Analyzer{errcheck.Analyzer, storageKind, errorText})...)
 }
 
-// skipForeign exits early if go vet is requesting facts about a package outside this module.
-// Computing those facts would take longer than everything else, and the analyzers already know the
-// relevant facts about the standard library.
+// skipForeign exits early if go vet is requesting analysis facts about a package outside this
+// module. Computing those facts would take longer than everything else, and the analyzers already
+// know the relevant facts about the standard library.
 func skipForeign() {
 	if len(os.Args) != 2 || !strings.HasSuffix(os.Args[1], ".cfg") {
 		return

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/tools/go/analysis"
 )
 
-// quiet matches a comment of the form "//nolint:errcheck // reason", which silences an analyzer on
-// that line.
+// quiet is a regular expression that matches a comment of the form "//nolint:errcheck // reason",
+// which silences an analyzer on that line.
 var quiet = regexp.MustCompile(`^//nolint:([a-z0-9,]+) // \S`)
 
 // testFiles matches the files that only tests use.

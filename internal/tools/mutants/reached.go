@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// reached caches which mutants the tests of each package reach, so that a later run with the same
-// test binaries can skip the baseline run.
+// reached is a cache of which mutants the tests of each package reach, so that a later run with the
+// same test binaries can skip the baseline run.
 type reached struct{ dir string }
 
 // keptGroup is the serialized form of a group.
@@ -78,7 +78,7 @@ func (r reached) load(p *testPackage, mutants int) (suite, error) {
 	for _, k := range kept {
 		g := &group{testPackage: p, parent: k.Parent}
 		for _, t := range k.Tests {
-			seen := make([]byte, mutants+1) // packages outside this binary may have gained mutants
+			seen := make([]byte, mutants+1) // more mutants may have been added to packages outside this binary
 			copy(seen, t.Seen)
 			g.tests = append(g.tests, &test{t.Name, t.Took, seen})
 		}

@@ -28,12 +28,12 @@ type testPackage struct {
 type test struct {
 	name string
 	took time.Duration
-	seen []byte // indexed by mutant ID; each entry is 0, or the evaluated or differs constant
+	seen []byte // indexed by mutant ID; each entry is 0, "evaluated" or "differs"
 }
 
 // These constants describe how a test exercises a mutant.
 const (
-	evaluated = 1 // the test ran the removed condition, which did not change the result but may have side effects
+	evaluated = 1 // the test evaluated a removed condition; same result, but possible side effects
 	differs   = 2 // the mutation changed a value, so the test reached the mutant
 )
 
@@ -170,7 +170,7 @@ func (p *testPackage) observeTest(parent, name string, mutants int) (t *test, su
 		return nil, nil, err
 	}
 	defer os.Remove(file.Name()) //nolint:errcheck // best-effort cleanup
-	// Permission tests run as another user and must also be able to write the file.
+	// Permission tests run as another user, who must also be able to write the file.
 	if err := errors.Join(file.Chmod(0o666), file.Truncate(int64(mutants)+1), file.Close()); err != nil {
 		return nil, nil, err
 	}

@@ -9,8 +9,8 @@ import (
 
 // tryTogether runs the tests that were too slow to run separately for each mutant. It enables all
 // surviving mutants at once and records the ones that are killed. It also runs tests that evaluate
-// a removed condition without reaching the mutant. Most survivors are never killed, so a single run
-// settles nearly all of them.
+// a removed condition without reaching the mutant. Most survivors are never killed, so one run is
+// enough for nearly all of them.
 func (s suite) tryTogether(mutants []mutant, found *findings) {
 	inParallel(len(s), func(i int) {
 		var left []int
@@ -21,7 +21,7 @@ func (s suite) tryTogether(mutants []mutant, found *findings) {
 	})
 }
 
-// search records which of the given mutants the group's tests kill.
+// search determines which of the given mutants are killed by the group's tests, and records them.
 func (g *group) search(mutants []int, all *findings) {
 	var found []int
 	tests := g.tests

@@ -15,7 +15,8 @@ import (
 	"github.com/rainsql/rainsql/test/terminals"
 )
 
-// busiest is the query in the plan screenshot. It reads the generated traffic sign data.
+// busiest is the example query shown in the plan screenshot. It reads the generated traffic sign
+// data.
 const busiest = `FROM './signs.csv'
 FILTER Category = 'Warning'
 AGGREGATE count(*) AS signs BY MUTCD

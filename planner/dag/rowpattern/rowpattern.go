@@ -25,10 +25,10 @@ type Op string
 
 // These are the operations. A program succeeds when it runs past its last instruction.
 const (
-	Row      Op = "row"      // maps the next row to variable Arg, if the row satisfies the variable's condition
+	Row      Op = "row"      // maps the next row to the variable given by Arg, if the row satisfies its condition
 	Excluded Op = "excluded" // like Row, but ALL ROWS PER MATCH does not output the row
-	Split    Op = "split"    // continues at Arg, and at Else if that fails
-	Jump     Op = "jump"     // continues at Arg, which is a later instruction
+	Split    Op = "split"    // continues at instruction Arg, and backtracks to instruction Else on failure
+	Jump     Op = "jump"     // continues at instruction Arg, which must be later in the program
 	AtStart  Op = "start"    // matches only at the start of the partition
 	AtEnd    Op = "end"      // matches only at the end of the partition
 )
@@ -119,13 +119,13 @@ const (
 	ToLast      Skip = "to last"
 )
 
-// A Set names the rows that are mapped to any of the set's variables.
+// A Set is a group of pattern variables. It stands for the rows that are mapped to any of them.
 type Set struct {
 	Name      string `json:"name"`
 	Variables []int  `json:"variables"`
 }
 
-// Universal is the index of the set of all variables, to which an unqualified column refers.
+// Universal is the index of the set of all variables. An unqualified column refers to this set.
 const Universal = 0
 
 // Search describes the pattern and how matches are chosen and output.
@@ -143,7 +143,8 @@ type Search struct {
 // TermKind is the kind of a Term.
 type TermKind string
 
-// These are the kinds of terms. The first three navigate to a row, and are NULL if there is none.
+// These are the kinds of terms. The first three kinds navigate to a row, and are NULL if that row
+// does not exist.
 const (
 	Value       TermKind = "value"      // a column of the row
 	Exists      TermKind = "exists"     // TRUE if the row exists
@@ -155,9 +156,10 @@ const (
 // A Term is a value that depends on the match. Conditions and measures are ordinary expressions
 // whose columns are terms.
 //
-// To navigate, a term takes the rows of Set up to the current row, or those of the whole match if
-// Final is set. It skips Offset of them from the last one, or from the first one if First is set.
-// It then moves by Shift rows in the partition, which may leave the match.
+// A term navigates to a row in three steps. It starts with the rows of its Set up to the current
+// row, or in the whole match if Final is set. It then counts Offset rows back from the last of
+// them, or forward from the first if First is set. Finally, it moves by Shift rows within the
+// partition, possibly to a row outside the match.
 type Term struct {
 	Kind   TermKind `json:"kind"`
 	Set    int      `json:"set,omitempty"`

@@ -38,7 +38,7 @@ type decorrelator struct {
 // Subquery decorrelates a subquery that refers to the given columns of *outer. The result contains
 // the subquery's rows for every value of D. The returned map links the ID of each outer column to
 // its copy in the result. Because D reads the outer relation a second time, *outer is replaced with
-// a scan of a shared table. If the subquery cannot be decorrelated, the unsupported result names
+// a scan of a shared table. If the subquery cannot be decorrelated, the "unsupported" result names
 // the offending construct.
 func Subquery(plan Plan, outer *logical.Node, used []logical.Column, subquery logical.Node) (
 	result logical.Node, values map[int]logical.Column, unsupported string,

@@ -70,7 +70,7 @@ type TableDefinition struct {
 
 // Values for the fields of a TableDefinition.
 const (
-	FailIfMissing = 2 // a value of IfNotExist; any other value creates the table
-	AppendToTable = 2 // a value of IfExists
-	ReplaceTable  = 3 // a value of IfExists; any value other than these two fails the call
+	FailIfMissing = 2 // for IfNotExist; any other value creates the table
+	AppendToTable = 2 // for IfExists
+	ReplaceTable  = 3 // for IfExists; any value except this or AppendToTable fails the call
 )

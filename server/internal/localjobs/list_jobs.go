@@ -95,8 +95,8 @@ func (j *job) info() *api.StreamInfo {
 	info := &api.StreamInfo{
 		Id: j.def.ID, Name: spec.Name, Status: "running", User: spec.User, Text: report.Shorten(spec.Text),
 		CreatedMicros: j.def.Created.UnixMicro(),
-		Reason:        strings.Join(strings.Fields(j.reason), " "), // not shortened, because there is no "job show"
-
+		// not shortened, because a local server has no "job show" command
+		Reason: strings.Join(strings.Fields(j.reason), " "),
 	}
 	switch {
 	case j.def.Wanted == state.Pause:

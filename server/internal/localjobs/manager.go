@@ -41,12 +41,12 @@ type Manager struct {
 	work   sync.WaitGroup
 	warnMu sync.Mutex
 
-	// changes is a mutex that serializes the loading and modification of jobs. Its holder may wait
-	// for a loop to stop, so a running loop must never need it.
+	// changes is a mutex that serializes the loading and modification of jobs. The holder of this
+	// mutex may wait for a loop to stop, so a running loop must never acquire it.
 	changes sync.Mutex
 
-	// Writing to isLoaded, the jobs slice or a job's definition requires holding both the changes
-	// and mu mutexes. Reading them requires holding either one.
+	// Writing to isLoaded, the jobs slice or a job's definition requires holding both mutexes,
+	// "changes" and "mu". Reading them requires only one of the two.
 	mu       sync.Mutex
 	isLoaded bool
 	jobs     []*job // in creation order
@@ -218,7 +218,7 @@ func (m *Manager) define(ctx context.Context, spec state.ContinuousJobSpec, repl
 	return nil
 }
 
-// admit applies the same checks to a definition as a cluster would. The old argument is the job
+// admit applies the same checks to a definition as a cluster would. The "old" argument is the job
 // that the definition replaces, or nil.
 func (m *Manager) admit(spec state.ContinuousJobSpec, old *job) error {
 	var others []state.ContinuousJobSpec

@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// start starts a manager whose clients are guests. If the run function is nil, the engine runs the
+// start starts a manager whose clients are guests. If no run function is given, the engine runs the
 // jobs.
 func start(t *testing.T, dir string, run func(context.Context, engine.Job) error) (m *Manager, stop func()) {
 	m = New(Config{StoreDir: dir, Creator: func(context.Context) (string, bool) { return "guest", false }})

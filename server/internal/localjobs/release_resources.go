@@ -12,8 +12,8 @@ import (
 // releaseTimeout limits how long DROP JOB waits for another system.
 const releaseTimeout = 5 * time.Second
 
-// releaseResources removes what dropped jobs have created in other systems. If that fails, it keeps
-// trying in the background. The caller must hold m.changes.
+// releaseResources removes the resources that dropped jobs created in other systems. If that fails,
+// it keeps retrying in the background. The caller must hold m.changes.
 func (m *Manager) releaseResources(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, releaseTimeout)
 	defer cancel()
@@ -29,14 +29,15 @@ func (m *Manager) releaseResources(ctx context.Context) {
 	})
 }
 
-// jobExists checks the store rather than m.jobs, which omits jobs with unreadable definitions.
+// jobExists reports whether a job exists. It checks the store rather than m.jobs, because m.jobs
+// omits jobs with unreadable definitions.
 func (m *Manager) jobExists(dir string) (bool, error) {
 	files, err := m.engine.Files(m.ctx, strings.TrimSuffix(dir, "/")+definitionExtension)
 	return len(files) > 0, err
 }
 
-// updateMarker removes the marker file if the next server has nothing to do at startup, and creates
-// it otherwise.
+// updateMarker removes the marker file if a restarted server would have nothing to do at startup,
+// and creates the file otherwise.
 func (m *Manager) updateMarker(ctx context.Context, jobs int) error {
 	resources, err := m.engine.Files(ctx, stream.ResourceDir+"*")
 	if err != nil {

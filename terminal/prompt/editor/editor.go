@@ -208,12 +208,12 @@ func (m *model) release(do func() (again bool)) tea.Cmd {
 	})
 }
 
-// writesBefore is a message that is sent shortly after the terminal is reacquired. It holds the
-// write count at the time of reacquisition. If nothing has been written since then, the render
-// ticker was stopped too late, and the editor restarts it by releasing the terminal again.
+// writesBefore is a Bubble Tea message that is sent shortly after the terminal is reacquired. It
+// holds the write count at the time of reacquisition. If nothing has been written since then, the
+// render ticker was stopped too late, and the editor restarts it by releasing the terminal again.
 type writesBefore int64
 
-// unseenAfter is a timeout that exceeds the longest normal delay before a redraw.
+// unseenAfter is how long to wait for a redraw. It exceeds the longest normal redraw delay.
 const unseenAfter = 100 * time.Millisecond
 
 func (m *model) watch() tea.Cmd {

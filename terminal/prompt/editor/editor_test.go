@@ -14,7 +14,7 @@ type memory []string
 func (m *memory) Entries() []string { return *m }
 func (m *memory) Add(text string)   { *m = append(*m, text) }
 
-// at returns an editor that contains the given text, with the cursor at ▮.
+// at returns an editor that contains the given text, with the cursor at the position marked ▮.
 func at(text string) *model {
 	h := memory{"FROM a;", "FROM b\nLIMIT 1;", "SHOW FILES;"}
 	m := newModel(Config{

@@ -23,8 +23,8 @@ type Appends struct {
 	wrong []error
 }
 
-// An appendOrRead appends a token to a file, or reads the file if the token is empty. Its result is
-// a value of the type named content.
+// An appendOrRead appends a token to a file, or reads the file if the token is empty. Its result
+// has the type "content".
 type appendOrRead struct{ file, token string }
 
 type content struct {
@@ -163,8 +163,8 @@ func (h *Appends) Count() (all, unknown int) {
 	return len(h.ops), unknown
 }
 
-// Check returns an error if the history is not linearizable. The argument named final is the result
-// of Finish.
+// Check returns an error if the history is not linearizable. The "final" argument is the result of
+// Finish.
 func (h *Appends) Check(final map[string]string) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -34,7 +34,7 @@ type History struct {
 // files is the number of file names that the clients share.
 const files = 3
 
-// A call is an operation on one file. Its result is a value of the type named answer.
+// A call is an operation on one file. Its result has the type "answer".
 type call struct {
 	kind namespace.Kind // 0 for a read
 	name string

@@ -20,7 +20,7 @@ type Lines struct {
 // NewLines returns an empty Lines.
 func NewLines() *Lines { return &Lines{done: map[string]bool{}, unknown: map[string]bool{}} }
 
-// Write appends count lines sequentially on behalf of one writer, calling the pause function before
+// Write appends count lines sequentially on behalf of one writer, calling the pause callback before
 // each append. It stops at the first append that definitely fails.
 func (l *Lines) Write(ctx context.Context, s *sdfs.Store, name string, writer, count int, pause func()) error {
 	for i := range count {

@@ -12,9 +12,9 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 )
 
-// gate is called before every modification of a file. The flag named frees indicates that the
-// operation needs no disk space. The call blocks while the file system is hung and returns the
-// injected error, if any.
+// gate is called before every modification of a file. The "frees" flag indicates that the operation
+// needs no disk space. The call blocks while the file system is hung and returns the injected
+// error, if any.
 func (f *FS) gate(ctx context.Context, frees bool) syscall.Errno {
 	f.mu.Lock()
 	defer f.mu.Unlock()

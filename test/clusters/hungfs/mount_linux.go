@@ -25,7 +25,7 @@ type FS struct {
 	errno   syscall.Errno
 	gone    bool
 	held    int
-	changed chan struct{} // closed and replaced whenever hang, errno or gone changes
+	changed chan struct{} // closed and replaced whenever the hang, errno or gone field changes
 }
 
 // Available returns nil if Mount can work on this machine, or an error that explains why it cannot.
@@ -63,8 +63,8 @@ func Mount(backing, at string) (*FS, error) {
 		}
 	}
 	sweep()
-	// Avoid go-fuse's DirectMount, which lets child processes inherit the device. They would keep
-	// the mount waiting for a server that has exited.
+	// Avoid go-fuse's DirectMount, which lets child processes inherit the device. Those processes
+	// would keep the mount waiting for a FUSE server that has exited.
 	dev, err := unix.Open("/dev/fuse", unix.O_RDWR|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return nil, &os.PathError{Op: "open", Path: "/dev/fuse", Err: err}

@@ -9,7 +9,7 @@ import (
 type deadline struct {
 	passed bool
 	timer  *time.Timer
-	set    int // incremented by reset so that stale timers are ignored
+	set    int // incremented by reset() so that stale timers are ignored
 }
 
 // reset sets the deadline to t and wakes the waiters on cond when it expires. The zero time clears

@@ -219,7 +219,7 @@ func TestMemoryOfWideRows(t *testing.T) {
 		name  string
 		run   func(name string) (string, error)
 		want  string
-		alone bool // also run the statement on the idle server, where it must succeed
+		alone bool // the statement must also succeed when run alone on the idle server
 	}{
 		{"wide rows", load(1000, "BIGINT", `\N`, 8200), "8200", false},
 		{"long rows", load(1, "TEXT", strings.Repeat("x", 10_000), 5000), "5000", false},

@@ -95,7 +95,8 @@ func (q *querying) check(src string) time.Duration {
 // once, even if servers are killed.
 const adds = "FROM 'signs.csv' FILTER Category = 'Warning' TRANSFORM OBJECTID INTO 'appended.csv' (mode = 'append')"
 
-// appended checks that the file contains the rows from the given number of runs of the adds query.
+// appended checks that the file contains the rows from the given number of runs of the "adds"
+// query.
 func (q *querying) appended(times int) {
 	q.t.Helper()
 	const count = "AGGREGATE count(*) AS n, sum(OBJECTID) AS s"

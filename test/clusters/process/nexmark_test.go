@@ -69,7 +69,7 @@ func TestNexmarkKilled(t *testing.T) {
 	for i := 1; i < slicesOfTime; i++ {
 		time.Sleep(kills * killInterval / slicesOfTime)
 		if publish(i); time.Now().After(nextKill) {
-			time.Sleep(rand.N(300 * time.Millisecond)) // the jobs are processing the slice
+			time.Sleep(rand.N(300 * time.Millisecond)) // wait until the jobs are partway through the slice
 			victim := c.Servers[rand.IntN(len(c.Servers))]
 			victim.Kill()
 			nextKill = time.Now().Add(killInterval)

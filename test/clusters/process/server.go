@@ -105,7 +105,7 @@ func (s *Server) Start() {
 			err = run()
 		}
 		select {
-		case started <- err: // entering the namespace failed before the run function was called
+		case started <- err: // entering the namespace failed, so the callback was never called
 		default:
 		}
 		s.mu.Lock()

@@ -18,7 +18,7 @@ const (
 // A session is a TCP connection through the proxy.
 type session struct {
 	near, far *net.TCPConn // the far side is nil until the target accepts
-	ended     bool         // the far and ended fields are guarded by the proxy's lock
+	ended     bool         // guarded by the proxy's lock, as is the "far" field
 }
 
 // end closes both sides. Data that was already forwarded is still delivered. The proxy's lock must
@@ -135,8 +135,8 @@ type piece struct {
 
 func (p piece) cost() int { return len(p.data) + overhead }
 
-// A pump forwards one direction of a connection. Its read method queues pieces, and its write
-// method sends them in order.
+// A pump forwards one direction of a connection. It queues pieces in read() and sends them in order
+// in write().
 type pump struct {
 	proxy    *Proxy
 	dir      int
@@ -197,8 +197,8 @@ func (u *pump) push(p piece) bool {
 	return true
 }
 
-// next returns the first queued piece. The piece counts against the buffer limit until the done
-// method is called.
+// next returns the first queued piece. The piece counts against the buffer limit until done() is
+// called.
 func (u *pump) next() (piece, bool) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

@@ -38,9 +38,9 @@ func classOf(message string) string {
 	return variable.ReplaceAllString(line, "…")
 }
 
-// Compare compares rainsql's result with DuckDB's and returns nil if they agree. The result named
-// skip is true if the comparison is meaningless because both engines failed and at least one
-// rejected the query itself.
+// Compare compares rainsql's result with DuckDB's and returns nil if they agree. The "skip" result
+// is true if the comparison is meaningless because both engines failed and at least one rejected
+// the query itself.
 func Compare(shape gen.Shape, rain, duck Answer, wide bool) (d *Difference, skip bool) {
 	if rain.Err != nil || duck.Err != nil {
 		return compareErrors(rain.Err, duck.Err)
@@ -123,7 +123,7 @@ func failedRunning(rain, duck error) bool {
 
 // sameType reports whether two types are equivalent. For DECIMAL, only the scale is compared,
 // because the engines derive result precision differently. DuckDB's TIMESTAMP has no time zone and
-// is read from a file as DATETIME, so those types match. If the flag named wide is set, all integer
+// is read from a file as DATETIME, so those types match. If the "wide" flag is set, all integer
 // types match each other, as do all floating-point types, because INTEGER and FLOAT are narrower in
 // DuckDB.
 func sameType(a, b types.Type, wide bool) bool {

@@ -67,7 +67,7 @@ func (d *Duck) Exec(stmt string) error {
 	return err
 }
 
-// Load creates a table in DuckDB. If the write argument is true, it also writes the table's rows to
+// Load creates a table in DuckDB. If the "write" flag is set, it also writes the table's rows to
 // files for rainsql to read.
 func (d *Duck) Load(t *gen.Table, write bool) error {
 	if err := d.Exec(CreateSQL(t)); err != nil {

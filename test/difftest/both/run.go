@@ -57,8 +57,8 @@ type Result struct {
 // perWorld is the number of queries that share one set of tables.
 const perWorld = 250
 
-// Probe detects which features rainsql supports. For each unsupported feature, the off map holds
-// the error message.
+// Probe detects which features rainsql supports. For each unsupported feature, the returned "off"
+// map holds the error message.
 func Probe() (on map[string]bool, off map[string]string) {
 	on, off = map[string]bool{}, map[string]string{}
 	for _, f := range gen.Features() {

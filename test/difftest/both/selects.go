@@ -48,7 +48,7 @@ func (s *Selects) Query(n int) *sqlgen.Query {
 	return sqlgen.New(s.seed, s.number<<32|uint64(n+1), s.prefix)
 }
 
-// Check runs the same SQL in both engines. If the results cannot be compared, the result named skip
+// Check runs the same SQL in both engines. If the results cannot be compared, the "skip" result
 // holds the reason.
 func (s *Selects) Check(q *sqlgen.Query, setup Setup) (d *Difference, skip string) {
 	duck := s.duck.Query(q.Text, false)

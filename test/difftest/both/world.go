@@ -131,7 +131,7 @@ func (w *World) Check(q *gen.Query, setups []Setup) Outcome {
 			return Outcome{Later: rain.Err.Error()}
 		}
 		if s.Off == "prune-columns" && rain.Err != nil && duck.Err == nil {
-			continue // without pruning, an unused column may raise an error
+			continue // if pruning is disabled, an unused column may raise an error
 		}
 		d, skip := Compare(shape, rain, duck, s.Notation != RQL)
 		if s.Notation == SQL && (d != nil || skip) {

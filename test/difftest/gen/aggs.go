@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/val"
 )
 
-// aggregates lists the aggregate functions in the same format as scalars. The how field has three
-// more flags:
+// aggregates lists the aggregate functions in the same format as the scalars list. The "how" field
+// has three more flags:
 //   - o: the result depends on the order of the rows
 //   - d: the function accepts DISTINCT
 //   - r: the result may be any one of several equal values

@@ -224,7 +224,7 @@ func (c *Cover) signature(name, sig string) (holes []string) {
 	return holes
 }
 
-// fits reports whether argument types match a signature in which the type t is substituted for
+// fits reports whether the argument types match a signature, after substituting the type t for
 // every T and for at least one "any".
 func fits(have, params []string, variadic bool, t string) bool {
 	if len(have) < len(params) || !variadic && len(have) > len(params)+1 {

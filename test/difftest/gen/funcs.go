@@ -1,7 +1,7 @@
 package gen
 
-// bothNull emulates list_concat in DuckDB 2.0, which returns an empty list for two NULLs. DuckDB
-// 1.5 returns NULL if the arguments are columns.
+// bothNull is an SQL template that emulates list_concat in DuckDB 2.0, which returns an empty list
+// for two NULLs. DuckDB 1.5 returns NULL if the arguments are columns.
 const bothNull = "coalesce(list_concat({0}, {1}), [])"
 
 // anyText keeps DuckDB from detecting that a column is all ASCII. For such a column, DuckDB's
@@ -10,10 +10,9 @@ const anyText = "substring({0} || '', {1}, {2})"
 
 // A spec describes one function overload to the generator.
 //
-// The args field has one word per argument. A word is either a set of literals to choose from or a
-// type code. A type code can be followed by a bound on the value's size (see Expr.Max) and by
-// "tame". The code T means any type that is the same throughout a call, and X means any
-// type.
+// The "args" field has one word per argument. A word is either a set of literals to choose from or
+// a type code. A type code can be followed by a bound on the value's size (see Expr.Max) and by
+// "tame". The code T means any type that is the same throughout a call, and X means any type.
 //
 //	B BOOL  I INT  F FLOAT  D DECIMAL  S STRING  Y BYTES  A DATE  M TIMESTAMP  V INTERVAL
 //	LI LIST<INT>  LS LIST<STRING>  LF LIST<FLOAT>  LB LIST<BOOL>  LM LIST<TIMESTAMP>
@@ -22,11 +21,11 @@ const anyText = "substring({0} || '', {1}, {2})"
 //	'a|b' STRING literals  #1|2 INT literals  @1_day|2_hours INTERVAL literals
 //	[1,2]|[3] list literals, written the same way in both languages
 //
-// The ret field is a word of the same form, or empty for T. Its bound can also be derived from the
-// bounds of the arguments: + means their sum, * their product, ^ their maximum, and 0 the bound of
-// the first argument.
+// The "ret" field is a word of the same form, or empty for T. Its bound can also be derived from
+// the bounds of the arguments: + means their sum, * their product, ^ their maximum, and 0 the bound
+// of the first argument.
 //
-// The how field is a set of flags:
+// The "how" field is a set of flags:
 //
 //	i  the result is inexact
 //	n  the result can be NULL even if no argument is NULL

@@ -17,8 +17,8 @@ func (*Over) Verb() string { return "OVER" }
 // Copy implements Step.
 func (o *Over) Copy() Step { return &Over{Extend{copyItems(o.Items)}} }
 
-// overs lists the window functions in the same format as aggregates. The how field has two more
-// flags:
+// overs lists the window functions in the same format as the aggregates list. The "how" field has
+// two more flags:
 //   - k: the function does not take a frame
 //   - p: the result is deterministic only if the order is total
 var overs = []spec{

@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/test/difftest/val"
 )
 
-// A maker generates one kind of step. Its make function returns nil if the step does not apply to
+// A maker generates one kind of step. Its "make" function returns nil if the step does not apply to
 // the input.
 type maker struct {
 	weight  int

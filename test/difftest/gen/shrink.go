@@ -78,7 +78,7 @@ func smallerItems(q *Query, r int, rel *Rel, yield func(*Query) bool) bool {
 func smallerExprs(q *Query, r int, rel *Rel, yield func(*Query) bool) bool {
 	for i := -1; i < len(rel.Steps); i++ {
 		for u := range usesOf(rel, i) {
-			for path := 0; ; path++ { // the path variable is the index of a node in walk order
+			for path := 0; ; path++ { // "path" is the index of a node in walk order
 				n := nodeAt(*usesOf(rel, i)[u], path)
 				if n == nil {
 					break

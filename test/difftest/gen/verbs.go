@@ -15,8 +15,8 @@ func (g *Gen) filter(s Shape) Step {
 	return &Filter{g.expr(s, want{t: types.BOOL, bare: true}, 1+g.n(3))}
 }
 
-// items generates computed columns. If its boolean argument is true, some items pass an input
-// column through, as in TRANSFORM.
+// items generates computed columns. On request, some of the items just pass an input column
+// through, as in TRANSFORM.
 func (g *Gen) items(s Shape, n int, hand bool) []Item {
 	var out []Item
 	for range n {

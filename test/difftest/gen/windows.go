@@ -16,7 +16,7 @@ type Windowed struct {
 	Keys, Items []Item
 	Kind        string // tumble, hop, cumulate or session
 	Time        *Expr
-	Long, Short length // Short is the slide of hop or the step of cumulate
+	Long, Short length // Short is the slide of a hop window or the step of a cumulate window
 	Start, End  *Col
 }
 

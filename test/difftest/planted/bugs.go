@@ -1,7 +1,7 @@
 package main
 
-// A bug is a deliberate change to the source code. The string in its old field must occur exactly
-// once in the file, and is replaced by the string in its new field.
+// A bug is a deliberate change to the source code. Its "old" string must occur exactly once in the
+// file, and is replaced by its "new" string.
 type bug struct {
 	name     string
 	file     string

@@ -33,7 +33,7 @@ func (c *choices) chance(k int) bool { return c.n(k) == k-1 }
 
 func pick[T any](c *choices, list ...T) T { return list[c.n(len(list))] }
 
-// Smaller shrinks the query as far as possible while the keep function returns true. The budget
+// Smaller shrinks the query as far as possible while the "keep" predicate returns true. The budget
 // limits the number of candidates that it tries.
 func (q *Query) Smaller(budget int, keep func(*Query) bool) *Query {
 	for size := len(q.made) / 2; size >= 1 && budget > 0; {

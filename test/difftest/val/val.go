@@ -188,8 +188,8 @@ func number(v any) (*big.Rat, bool) {
 }
 
 // Equal reports whether two values have the same type and value. If inexact is true, floats are
-// compared with a relative tolerance of 1e-9. NaN equals NaN, and -0.0 equals 0.0. If the loose
-// argument is true, intervals of the same length are equal.
+// compared with a relative tolerance of 1e-9. NaN equals NaN, and -0.0 equals 0.0. If the "loose"
+// flag is set, intervals of the same length are equal.
 func Equal(a, b any, inexact, loose bool) bool {
 	if a == nil || b == nil {
 		return a == nil && b == nil

@@ -1,6 +1,6 @@
 // Package flat reads untrusted FlatBuffers, the format of Arrow's metadata, without copying. Every
-// offset is checked before it is followed. A value that is out of bounds reads as absent and
-// records an error.
+// offset is checked before it is followed. A value that is out of bounds is treated as absent, and
+// an error is recorded.
 package flat
 
 import (

@@ -32,15 +32,17 @@ type avroCodec struct {
 	root   avroNode
 }
 
-// newAvroCodec returns a codec for messages that were written with a schema. If the latest schema
-// is not nil, its fields that the messages lack are filled in from aliases and defaults. Unlike
-// full schema resolution, this keeps the fields that the latest schema has dropped.
+// newAvroCodec returns a codec for messages that were written with the given schema. The latest
+// schema may be nil. If it has fields that the messages lack, they are filled in from its aliases
+// and defaults. Unlike full Avro schema resolution, this keeps the fields that the latest schema
+// has dropped.
 func newAvroCodec(written, latest *avro.Schema, declared types.Schema) *avroCodec {
 	var reader *avro.SchemaNode
 	if latest != nil && latest != written {
 		reader = latest.Root().ExpandReferences()
 		for i, f := range reader.Fields {
-			if _, isDeclared, _ := declared.Index(f.Name); isDeclared { // the declared type determines the rounding
+			// if the query declares the column, its declared type determines the rounding
+			if _, isDeclared, _ := declared.Index(f.Name); isDeclared {
 				withoutNull(&reader.Fields[i].Type).Scale = maxScale
 			}
 		}
@@ -57,7 +59,7 @@ func (c *avroCodec) appendJSON(dst, payload []byte) ([]byte, error) {
 		return dst, invalidf("invalid Avro message: %.200v", err)
 	}
 	if len(rest) > 0 {
-		return dst, invalidf("invalid Avro message: %d bytes follow the value", len(rest))
+		return dst, invalidf("invalid Avro message: %d unexpected bytes after the value", len(rest))
 	}
 	start := len(dst)
 	if dst = c.root.appendValue(dst, value); !utf8.Valid(dst[start:]) {
@@ -69,7 +71,8 @@ func (c *avroCodec) appendJSON(dst, payload []byte) ([]byte, error) {
 // An avroNode converts the decoded values of one Avro type.
 type avroNode struct {
 	column types.Type
-	// format is nil if appendAny handles the values. It is not called for null.
+	// format appends a value. It is not called for null. If the field is nil, appendAny handles the
+	// values.
 	format func(dst []byte, value any) []byte
 }
 
@@ -80,7 +83,7 @@ func (n avroNode) appendValue(dst []byte, value any) []byte {
 	return n.format(dst, value)
 }
 
-// withoutNull returns the other branch of an optional type.
+// withoutNull returns the non-null branch of an optional type.
 func withoutNull(n *avro.SchemaNode) *avro.SchemaNode {
 	if n == nil || n.Branches == nil {
 		return n
@@ -92,8 +95,8 @@ func withoutNull(n *avro.SchemaNode) *avro.SchemaNode {
 	return n
 }
 
-// newAvroNode returns the node for a type. The latest argument is the corresponding type in the
-// latest schema, or nil. Maps, unions and recursive types become JSON.
+// newAvroNode returns the node for a type. The argument named latest is the corresponding type in
+// the latest schema, or nil. Maps, unions and recursive types become JSON.
 func newAvroNode(n, latest *avro.SchemaNode) avroNode {
 	n, latest = withoutNull(n), withoutNull(latest)
 	if node, ok := logicalAvroNode(n, latest); ok {
@@ -156,7 +159,8 @@ func logicalAvroNode(n, latest *avro.SchemaNode) (_ avroNode, ok bool) {
 	case logical == "decimal":
 		return avroNode{decimalType(n.Precision, n.Scale), formatAs(func(dst []byte, r *big.Rat) []byte {
 			if digits, _ := r.FloatPrec(); latest != nil && latest.LogicalType == logical && digits > latest.Scale {
-				return fmt.Appendf(dst, `"%s would be rounded"`, r.FloatString(digits)) // DECIMAL does not accept this
+				// write a string that is invalid for a DECIMAL column
+				return fmt.Appendf(dst, `"%s would be rounded"`, r.FloatString(digits))
 			}
 			return append(dst, r.FloatString(n.Scale)...)
 		})}, true
@@ -179,7 +183,7 @@ func logicalAvroNode(n, latest *avro.SchemaNode) (_ avroNode, ok bool) {
 // An avroField is a member of the JSON object for a record.
 type avroField struct {
 	avroNode
-	name, source string // the source is the written field, or "" for a default
+	name, source string // source is the field's name in the written schema, or "" if a default is used
 	byDefault    any
 }
 
@@ -224,7 +228,8 @@ func newAvroRecord(n, latest *avro.SchemaNode) avroNode {
 	})}
 }
 
-// defaultOf returns the default of a field in the form in which its values are decoded.
+// defaultOf returns the default value of a field, in the same representation as the field's decoded
+// values.
 func defaultOf(f avro.SchemaField) (value any) {
 	schema, err := f.Type.Schema()
 	var encoded []byte
@@ -255,7 +260,7 @@ func appendAny(dst []byte, value any) []byte {
 		return appendFloat(dst, v, 64)
 	case string:
 		if !utf8.ValidString(v) {
-			return append(dst, v...) // avroCodec.appendJSON rejects the message
+			return append(dst, v...) // append the invalid UTF-8 as is; avroCodec.appendJSON then rejects the message
 		}
 		return text.AppendJSONString(dst, v)
 	case []byte:

@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// A connectSchema is a schema of Kafka Connect, as its JSON converter writes it.
+// A connectSchema is a Kafka Connect schema, in the form that Kafka Connect's JSON converter
+// writes.
 type connectSchema struct {
 	Type, Name, Field string
 	Fields            []connectSchema
@@ -54,8 +55,8 @@ const (
 	variableDecimalName = "io.debezium.data.VariableScaleDecimal"
 )
 
-// appendValue appends the value that an integer encodes. A value that is out of range is appended
-// as text that no temporal type accepts.
+// appendValue appends the date or time that an integer encodes. If the value is out of range, it
+// appends text that is invalid for every temporal type.
 func (t temporalType) appendValue(dst []byte, n int64) []byte {
 	const maxMicros = 1 << 62
 	if perUnit := int64(t.unit / time.Microsecond); perUnit > 0 && (n > maxMicros/perUnit || n < -maxMicros/perUnit) ||
@@ -151,7 +152,8 @@ func primitiveType(name string) types.Type {
 	return types.JSON
 }
 
-// convert appends a JSON value of the schema in the form that its column type expects.
+// convert takes a JSON value that conforms to the schema, and appends it in the form that its
+// column type expects.
 func (s *connectSchema) convert(dst []byte, value json.RawMessage) (_ []byte, err error) {
 	temporal, isTemporal := findTemporalType(s.Name)
 	var decoded struct {
@@ -168,7 +170,7 @@ func (s *connectSchema) convert(dst []byte, value json.RawMessage) (_ []byte, er
 	case s.Name == variableDecimalName:
 		err = json.Unmarshal(value, &decoded)
 		dst = appendDecimal(dst, decoded.Value, decoded.Scale)
-	case s.Name == decimalName && value[0] == '"': // with decimal.format=NUMERIC, it is a number
+	case s.Name == decimalName && value[0] == '"': // with decimal.format=NUMERIC, the value is a plain number instead
 		err = json.Unmarshal(value, &decoded.Value)
 		decoded.Scale, _ = strconv.Atoi(s.Parameters["scale"])
 		dst = appendDecimal(dst, decoded.Value, decoded.Scale)
@@ -195,7 +197,7 @@ func (s *connectSchema) convert(dst []byte, value json.RawMessage) (_ []byte, er
 }
 
 func (s *connectSchema) convertStruct(dst []byte, value json.RawMessage) (_ []byte, err error) {
-	fields, _ := parseObject(value) // the syntax was checked with the envelope
+	fields, _ := parseObject(value) // the syntax was already checked when the envelope was parsed
 	dst = append(dst, '{')
 	for i := 0; i < len(s.Fields) && err == nil; i++ {
 		f := &s.Fields[i]

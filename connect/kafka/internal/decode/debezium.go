@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// A changeEvent is the envelope of a Debezium message. If the JSON converter includes schemas, the
-// envelope is in Payload.
+// A changeEvent is the envelope of a Debezium message. If Kafka Connect's JSON converter includes
+// schemas in the messages, the envelope is nested in the Payload field.
 type changeEvent struct {
 	Schema        json.RawMessage
 	Payload       *changeEvent
@@ -20,7 +20,8 @@ type changeEvent struct {
 	Before, After json.RawMessage
 }
 
-// unavailableValue replaces a large PostgreSQL value that an update has not changed.
+// unavailableValue is the placeholder that Debezium sends for a large PostgreSQL value that an
+// update has not changed.
 const unavailableValue = "__debezium_unavailable_value"
 
 // changeEvent emits the rows for a Debezium message. Each row replaces or deletes the row with the
@@ -45,16 +46,20 @@ func (d *Decoder) changeEvent(ctx context.Context, m *kgo.Record, emit EmitFunc)
 	case !slices.Contains([]string{"c", "r", "u", "d"}, e.Op) || e.Op != "d" && !isObject(e.After):
 		return invalidf("the message is not a Debezium change event")
 	case len(d.keyFields) == 0 && m.Key == nil:
-		return &InvalidError{Msg: "the event has no key", Hint: "name the identifying columns with the key option"}
+		return &InvalidError{
+			Msg: "the event has no key", Hint: "use the key option to specify the columns that identify a row",
+		}
 	case bytes.Contains(e.After, []byte(`"`+unavailableValue+`"`)):
 		return &InvalidError{
-			Msg: "the event lacks the value of a large column", Hint: "set REPLICA IDENTITY FULL on the source table",
+			Msg:  "the event omits the value of a large (TOASTed) column",
+			Hint: "set REPLICA IDENTITY FULL on the source table",
 		}
 	case e.Op == "d" && len(d.keyFields) == 0:
 		emit([]byte("{}"), true)
 	case e.Op == "d" && !(hasBefore && d.hasKey(e.Before)):
 		return &InvalidError{
-			Msg: "the delete event lacks the key columns", Hint: "remove the key option to use the message key",
+			Msg:  "the delete event does not contain the key columns",
+			Hint: "remove the key option to use the message key",
 		}
 	case e.Op == "d":
 		emit(oneLine(e.Before), true)
@@ -70,7 +75,7 @@ func (d *Decoder) changeEvent(ctx context.Context, m *kgo.Record, emit EmitFunc)
 func isObject(value json.RawMessage) bool { return len(value) > 0 && value[0] == '{' }
 
 func (d *Decoder) hasKey(row json.RawMessage) bool {
-	fields, _ := parseObject(row) // the syntax was checked with the envelope
+	fields, _ := parseObject(row) // the syntax was already checked when the envelope was parsed
 	return !slices.ContainsFunc(d.keyFields, func(name string) bool {
 		return fields.lacks(name) || string(fields.find(name)) == "null"
 	})
@@ -80,15 +85,15 @@ func (d *Decoder) isKeyChanged(before, after json.RawMessage) bool {
 	if len(d.keyFields) == 0 || !d.hasKey(before) {
 		return false
 	}
-	old, _ := parseObject(before) // the syntax was checked with the envelope
+	old, _ := parseObject(before) // the syntax was already checked when the envelope was parsed
 	now, _ := parseObject(after)
 	return slices.ContainsFunc(d.keyFields, func(name string) bool {
 		return !bytes.Equal(old.find(name), now.find(name))
 	})
 }
 
-// cutConnectSchema splits a message of Kafka Connect's JSON converter. It returns nil if the
-// message does not include a schema.
+// cutConnectSchema splits a message from Kafka Connect's JSON converter into its schema and its
+// payload. It returns nil if the message does not include a schema.
 func cutConnectSchema(message []byte) (schema, payload json.RawMessage) {
 	if o, err := parseObject(message); err == nil && len(o) == 2 && isObject(o["schema"]) {
 		return o["schema"], o["payload"]
@@ -96,7 +101,7 @@ func cutConnectSchema(message []byte) (schema, payload json.RawMessage) {
 	return nil, nil
 }
 
-// A debeziumSchema describes the rows of the events that include a given schema.
+// A debeziumSchema describes the rows in Debezium events that have a particular embedded schema.
 type debeziumSchema struct {
 	text json.RawMessage
 	row  *connectSchema

@@ -1,6 +1,7 @@
 // Package decode converts Kafka messages of any format to JSON objects, one per row. Package json
-// then builds the columns, so types, errors and rejected rows work as they do for files. Values
-// that JSON lacks, such as timestamps and bytes, are written as strings in rainsql's text form.
+// then builds the columns, so types, errors and rejected rows work as they do for files. Values of
+// types that JSON lacks, such as timestamps and bytes, are written as strings in rainsql's text
+// form.
 package decode
 
 import (
@@ -29,13 +30,13 @@ type Config struct {
 	Key       []string     // the key option
 	Delimiter byte
 	Registry  *Registry // nil if there is none
-	// Latest is the value of Findings.Latest. It identifies the schema to whose fields those of
-	// other schemas are mapped.
+	// Latest is the value of Findings.Latest. It identifies the newest schema. The fields of other
+	// schemas are mapped to the fields of that schema.
 	Latest string
 }
 
-// An InvalidError reports a message that does not match the format. Any other error of this package
-// is a problem with the schema registry, and must not cause a message to be skipped.
+// An InvalidError reports a message that does not match the format. Any other error from this
+// package indicates a problem with the schema registry, and must not cause a message to be skipped.
 type InvalidError struct{ Msg, Hint string }
 
 func (e *InvalidError) Error() string { return e.Msg }
@@ -48,9 +49,9 @@ func invalidf(format string, args ...any) error {
 type Decoder struct {
 	Config
 	object    []byte             // reused for each message
-	codecs    map[codecKey]codec // see registered.go
-	debezium  debeziumSchema     // the last schema that a Debezium message included
-	keyFields []string           // the key columns that are fields of the value
+	codecs    map[codecKey]codec // cached codecs for registered schemas; see registered.go
+	debezium  debeziumSchema     // the schema that was most recently embedded in a Debezium message
+	keyFields []string           // the key columns that are fields of the message value
 }
 
 // New returns a decoder.
@@ -67,7 +68,8 @@ func New(cfg Config) *Decoder {
 // call, and its syntax may not have been checked.
 type EmitFunc func(object []byte, isDeleted bool)
 
-// Rows calls emit for each row of a message. If it returns an error, those rows must be discarded.
+// Rows calls the emit function for each row of a message. If Rows returns an error, the caller must
+// discard the rows that were emitted for that message.
 func (d *Decoder) Rows(ctx context.Context, m *kgo.Record, emit EmitFunc) (err error) {
 	switch {
 	case m.Value == nil:
@@ -101,11 +103,12 @@ func (d *Decoder) valueObject(ctx context.Context, m *kgo.Record) (_ []byte, err
 	case d.Format == "avro" || d.Format == "protobuf":
 		return nil, invalidf("the message does not start with a schema ID")
 	}
-	// Producers that use a JSON Schema put its ID before the JSON text.
+	// A producer that uses a JSON Schema puts the schema's ID before the JSON text.
 	if payload = bytes.TrimSpace(payload); len(payload) == 0 || payload[0] != '{' {
 		if isFramed {
 			return nil, &InvalidError{
-				Msg: "the message has a schema ID and is not a JSON object", Hint: "add format = 'avro' or 'protobuf'",
+				Msg:  "the message starts with a schema registry ID, but its content is not a JSON object",
+				Hint: "add format = 'avro' or 'protobuf'",
 			}
 		}
 		return nil, invalidf("the message is not a JSON object")
@@ -113,8 +116,8 @@ func (d *Decoder) valueObject(ctx context.Context, m *kgo.Record) (_ []byte, err
 	return oneLine(payload), nil
 }
 
-// oneLine replaces each newline with a carriage return. In JSON, both are whitespace between tokens
-// and invalid within strings.
+// oneLine replaces each newline with a carriage return. This preserves the meaning, because in JSON
+// both characters are whitespace between tokens and are invalid within strings.
 func oneLine(object []byte) []byte {
 	if bytes.IndexByte(object, '\n') < 0 {
 		return object
@@ -133,8 +136,8 @@ func (d *Decoder) appendText(dst, value []byte) ([]byte, error) {
 }
 
 // Key returns the key of a message as text. A key with a registered schema is converted to JSON, or
-// to plain text if it is a single string. The schema that Kafka Connect may wrap around a JSON key
-// is removed, because it changes when the table is altered.
+// to plain text if it is a single string. Kafka Connect may embed a schema in a JSON key. That
+// schema is removed, because it changes when the table is altered.
 func (d *Decoder) Key(ctx context.Context, m *kgo.Record) ([]byte, error) {
 	ref, payload, isFramed := cutSchemaRef(m.Key, m.Headers, "__key_schema_id")
 	if !isFramed || d.Registry == nil {
@@ -144,7 +147,7 @@ func (d *Decoder) Key(ctx context.Context, m *kgo.Record) ([]byte, error) {
 				key = inner
 			}
 			var compact bytes.Buffer
-			if json.Compact(&compact, key) == nil { // whitespace must not distinguish rows
+			if json.Compact(&compact, key) == nil { // keys that differ only in whitespace must identify the same row
 				return compact.Bytes(), nil
 			}
 		}
@@ -164,7 +167,7 @@ func (d *Decoder) tombstone(ctx context.Context, m *kgo.Record, emit EmitFunc) e
 		emit([]byte("{}"), true)
 		return nil
 	}
-	if d.Format == "debezium" { // the preceding delete event has the key columns
+	if d.Format == "debezium" { // ignore the tombstone; the preceding delete event already has the key columns
 		return nil
 	}
 	key, err := d.Key(ctx, m)
@@ -192,13 +195,13 @@ func (d *Decoder) tombstone(ctx context.Context, m *kgo.Record, emit EmitFunc) e
 
 // Findings describe the columns of a sample of messages.
 type Findings struct {
-	Columns types.Schema // set if the messages have a schema
-	Objects []byte       // otherwise the rows, as JSON Lines
+	Columns types.Schema // the columns, if the messages have a schema
+	Objects []byte       // the rows as JSON Lines, if the messages have no schema
 	Latest  string       // the newest registered schema, or ""
 	Invalid error        // the problem with the first invalid message, if any
 }
 
-// Inspect examines a sample of messages, whose latest messages come last.
+// Inspect examines a sample of messages. The sample must end with the latest messages.
 func Inspect(ctx context.Context, cfg Config, sample []*kgo.Record) (f Findings, _ error) {
 	switch cfg.Format {
 	case "csv":

@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// FuzzCSV checks that a record from encoding/csv is decoded to its fields.
+// FuzzCSV checks that a record written by encoding/csv is decoded to the original fields.
 func FuzzCSV(f *testing.F) {
 	f.Add("plain", "a,\"b\"\nc")
 	f.Add("", " ")
@@ -35,7 +35,8 @@ func FuzzCSV(f *testing.F) {
 	})
 }
 
-// FuzzRows checks that any message is either invalid or decoded to single lines.
+// FuzzRows checks that every message is either rejected as invalid or decoded to rows of one line
+// each.
 func FuzzRows(f *testing.F) {
 	f.Add([]byte(`{"id":1}`), []byte("{\n\"op\":\"u\",\"before\":{\"id\":1},\"after\":{\"id\":2}}"))
 	f.Add([]byte("1"), []byte(`1,"a"`))

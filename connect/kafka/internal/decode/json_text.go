@@ -49,7 +49,7 @@ func parseObject(data []byte) (o object, err error) {
 // lacks reports whether the object has no member for a column.
 func (o object) lacks(column string) bool { return o.find(column) == nil }
 
-// find returns the member for a column, whose name is not case-sensitive.
+// find returns the member for a column. Names are compared case-insensitively.
 func (o object) find(column string) json.RawMessage {
 	if value, ok := o[column]; ok {
 		return value

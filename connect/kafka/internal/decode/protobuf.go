@@ -28,7 +28,8 @@ func parseProtobuf(s *registeredSchema) (protoreflect.FileDescriptor, error) {
 	}
 	compiler := protocompile.Compiler{Resolver: protocompile.WithStandardImports(
 		&protocompile.SourceResolver{Accessor: protocompile.SourceAccessorFromMap(files)})}
-	compiled, err := compiler.Compile(context.Background(), root) // all input is in memory
+	// no cancellation is needed, because all input is in memory
+	compiled, err := compiler.Compile(context.Background(), root)
 	if err != nil {
 		return nil, err
 	}
@@ -40,11 +41,12 @@ type protobufCodec struct {
 	names fieldNames
 }
 
-// fieldNames maps the fields that have another name in the latest schema to that name. Protobuf
-// identifies a field by its number.
+// fieldNames maps each field that was renamed in the latest schema to its new name. Protobuf
+// identifies a field by its number, not by its name.
 type fieldNames map[protoreflect.FieldDescriptor]string
 
-// newFieldNames compares the message types that have the same name. The latest schema may be nil.
+// newFieldNames finds renamed fields by comparing the message types that have the same name in both
+// schemas. The latest schema may be nil.
 func newFieldNames(written, latest protoreflect.FileDescriptor) fieldNames {
 	names := fieldNames{}
 	var compare func(written, latest protoreflect.MessageDescriptors)
@@ -69,10 +71,11 @@ func newFieldNames(written, latest protoreflect.FileDescriptor) fieldNames {
 	return names
 }
 
-// maxNesting limits the depth of messages and of their types.
+// maxNesting limits the nesting depth of messages and of message types.
 const maxNesting = 100
 
-// cutMessageType returns the message type that the indexes at the start of a payload select.
+// cutMessageType parses the message indexes at the start of a payload and returns the message type
+// that they select.
 func (c protobufCodec) cutMessageType(payload []byte) (m protoreflect.MessageDescriptor, rest []byte, _ error) {
 	indexes, rest, err := new(sr.ConfluentHeader).DecodeIndex(payload, maxNesting)
 	if err != nil || len(indexes) == 0 {
@@ -119,7 +122,7 @@ func (c protobufCodec) appendJSON(dst, payload []byte) ([]byte, error) {
 // A typeBuilder converts message types to column types.
 type typeBuilder struct {
 	enclosing []protoreflect.FullName
-	fields    int // a small schema can expand to exponentially many fields
+	fields    int // field count; limited because a small schema can expand to exponentially many fields
 }
 
 const maxNestedFields = 10_000
@@ -146,7 +149,7 @@ func (b *typeBuilder) structType(m protoreflect.MessageDescriptor) types.Type {
 
 const timestampMessage = "google.protobuf.Timestamp"
 
-// isWrapper reports whether a message type only makes a scalar optional.
+// isWrapper reports whether a message type is a wrapper that serves only to make a scalar optional.
 func isWrapper(m protoreflect.MessageDescriptor) bool {
 	return m.ParentFile().Path() == "google/protobuf/wrappers.proto" && m.Fields().Len() == 1
 }
@@ -183,8 +186,8 @@ func (b *typeBuilder) valueType(f protoreflect.FieldDescriptor) types.Type {
 	return types.INT
 }
 
-// appendFields appends a message as a JSON object. A field that is not set is omitted if the schema
-// tracks its presence and gives it no default, and otherwise has its default value.
+// appendFields appends a message as a JSON object. An unset field is omitted if the schema tracks
+// its presence and gives it no default. Any other unset field is written with its default value.
 func (n fieldNames) appendFields(dst []byte, m protoreflect.Message) []byte {
 	dst = append(dst, '{')
 	for i, fields := 0, m.Descriptor().Fields(); i < fields.Len(); i++ {

@@ -21,17 +21,19 @@ type codec interface {
 	// appendJSON appends a message as a JSON value.
 	appendJSON(dst, payload []byte) ([]byte, error)
 	// columnType returns the type of a message, or of the schema's first message type if the
-	// payload is nil. It returns the NULL type if that is unknown.
+	// payload is nil. It returns the NULL type if the type is unknown.
 	columnType(payload []byte) types.Type
 }
 
-// A codecKey identifies a codec. Keys do not get the defaults of the latest value schema.
+// A codecKey identifies a codec. Message keys and message values use separate codecs, because only
+// values get the defaults of the latest value schema.
 type codecKey struct {
 	schemaRef
 	isValue bool
 }
 
-// maxCodecs limits the cache of a decoder. Invalid messages can name any number of schemas.
+// maxCodecs limits the size of a decoder's codec cache. The limit is needed because invalid
+// messages can refer to any number of schemas.
 const maxCodecs = 1024
 
 func (d *Decoder) findCodec(ctx context.Context, key codecKey) (codec, error) {
@@ -70,7 +72,8 @@ func (d *Decoder) newCodec(ctx context.Context, key codecKey) (codec, error) {
 	return jsonCodec{}, err
 }
 
-// parseSchema returns nil for a JSON Schema, which is not needed to decode a message.
+// parseSchema parses a registered schema. It returns nil for a JSON Schema, because such a schema
+// is not needed to decode a message.
 func (d *Decoder) parseSchema(ctx context.Context, ref schemaRef) (any, error) {
 	s, err := d.Registry.find(ctx, ref)
 	if err != nil || s.Type == sr.TypeJSON {
@@ -80,14 +83,14 @@ func (d *Decoder) parseSchema(ctx context.Context, ref schemaRef) (any, error) {
 	if err != nil {
 		return nil, &connect.Error{
 			File: d.Registry.url, Msg: fmt.Sprintf("cannot parse schema %v: %.300v", ref, err),
-			Hint: "check that every schema that it imports is registered as a reference",
+			Hint: "check that all imported schemas are registered as references of this schema",
 		}
 	}
 	return parsed, nil
 }
 
 // appendRegistered appends a key or value as JSON. A value that is not a record becomes an object
-// with a single member, named value.
+// with a single member whose name is "value".
 func (d *Decoder) appendRegistered(
 	ctx context.Context, dst []byte, ref schemaRef, payload []byte, isValue bool,
 ) ([]byte, error) {
@@ -102,8 +105,9 @@ func (d *Decoder) appendRegistered(
 	return c.appendJSON(dst, payload)
 }
 
-// latestSchema returns the newest schema in a sample, or else the topic's latest schema, and its
-// columns. It returns no columns if they must be inferred from the rows.
+// latestSchema returns the newest schema in a sample, along with the schema's columns. If the
+// sample has no schema, it uses the topic's latest schema. It returns no columns if they must be
+// inferred from the rows.
 func (d *Decoder) latestSchema(ctx context.Context, sample []*kgo.Record) (string, types.Schema, error) {
 	if d.Registry == nil || d.Format == "json" {
 		return "", nil, nil
@@ -121,7 +125,7 @@ func (d *Decoder) latestSchema(ctx context.Context, sample []*kgo.Record) (strin
 	if !found {
 		var err error
 		if d.Format == "debezium" && slices.ContainsFunc(sample, func(m *kgo.Record) bool { return m.Value != nil }) {
-			return "", nil, nil // the events are JSON
+			return "", nil, nil // the events are plain JSON, so there is no registered schema
 		}
 		if latest, found, err = d.Registry.latestOfTopic(ctx, d.Topic); !found {
 			return "", nil, err

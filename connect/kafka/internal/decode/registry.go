@@ -40,9 +40,10 @@ func parseSchemaRef(text string) schemaRef {
 	return schemaRef{guid: text}
 }
 
-// cutSchemaRef returns the schema of a key or value, which is named either by its first five bytes
-// or by a header. For Protobuf, the payload starts with the message indexes in both cases. If there
-// is no schema, the payload is the unchanged data.
+// cutSchemaRef returns the schema reference and the payload of a key or value. The schema is
+// identified either by the first five bytes of the data or by a message header. For Protobuf, the
+// payload starts with the message indexes in both cases. If there is no schema, the payload is the
+// unchanged data.
 func cutSchemaRef(data []byte, headers []kgo.RecordHeader, header string) (_ schemaRef, payload []byte, ok bool) {
 	var frame sr.ConfluentHeader
 	for _, h := range slices.Backward(headers) {
@@ -78,7 +79,7 @@ type Registry struct {
 // A registeredSchema is a schema together with the schemas that it refers to. It is immutable.
 type registeredSchema struct {
 	sr.Schema
-	references []namedSchema // each schema follows those that it refers to
+	references []namedSchema // ordered so that each schema comes after the schemas that it refers to
 	// parse returns a *avro.Schema or a protoreflect.FileDescriptor, depending on the schema type.
 	parse func() (any, error)
 }
@@ -106,7 +107,7 @@ func hasCode(err error, code int) bool {
 	return ok && e.ErrorCode == code
 }
 
-// call calls the registry, with retries.
+// call sends a request to the registry and retries it if necessary.
 func (r *Registry) call(ctx context.Context, request func() error) error {
 	kind := errkind.BadInput
 	err := external.Retry(ctx, func() (bool, error) {
@@ -128,8 +129,8 @@ func (r *Registry) call(ctx context.Context, request func() error) error {
 	}
 }
 
-// hasResponded reports whether the registry has ever returned a schema. If not, its URL is probably
-// wrong, and a connection error is not retried.
+// hasResponded reports whether the registry has ever returned a schema. If it has not, a connection
+// error probably means that the URL is wrong, so the error is not retried.
 func (r *Registry) hasResponded() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

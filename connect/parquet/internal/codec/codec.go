@@ -83,7 +83,8 @@ func Unpack(c meta.Codec, dst, src []byte) error {
 		if n != len(dst) {
 			return errSize
 		}
-		if !decodeSnappy(dst, src) { // s2 is portable, and also reports what is wrong with a block
+		// fall back to package s2, which is portable and also reports what is wrong with a block
+		if !decodeSnappy(dst, src) {
 			_, err = s2.Decode(dst, src)
 		}
 		return err

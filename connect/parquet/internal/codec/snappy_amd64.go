@@ -8,7 +8,7 @@ import (
 )
 
 // A Snappy block is a sequence of elements, each of which is a literal or a copy of earlier output.
-// Their kinds alternate unpredictably, so a decoder that branches on the kind spends most of its
+// The two kinds alternate unpredictably, so a decoder that branches on the kind spends most of its
 // time on mispredictions. This decoder treats both kinds as a fixed-size copy from a computed
 // address.
 
@@ -16,17 +16,18 @@ import (
 // element reads at most 65 bytes and writes at most 80.
 const snappyMargin = 96
 
-// snappyTables holds the lookup tables of decodeElementsAVX2, which depends on its layout.
+// snappyTables holds the lookup tables for decodeElementsAVX2. The assembly code depends on the
+// layout of this struct.
 type snappyTables struct {
 	tags     [256]snappyTag
-	patterns [16][16]byte // for each short offset, the shuffle that repeats that many bytes
-	steps    [16]byte     // for each short offset, its largest multiple that is at most 16
+	patterns [16][16]byte // for each short offset, the shuffle mask that repeats a pattern of that many bytes
+	steps    [16]byte     // for each short offset, the largest multiple of the offset that is at most 16
 }
 
-// A snappyTag describes the elements that start with one tag byte. An element's offset is the next
-// two bytes, masked, plus the base. It takes the fast path if the offset is at least its length.
-// Literals therefore have their length as the base, and elements that are decoded in Go have an
-// offset of 0.
+// A snappyTag describes the elements that start with a particular tag byte. An element's offset is
+// computed by masking the next two bytes and adding the base. An element takes the fast path if its
+// offset is at least its length. For this reason, a literal has its length as the base, and an
+// element that must be decoded in Go has an offset of 0.
 type snappyTag struct{ length, base, mask, _ uint16 }
 
 var loadSnappyTables = sync.OnceValue(func() *snappyTables {
@@ -104,8 +105,8 @@ func decodeElement(dst, src []byte, d, s int) (nextD, nextS int, ok bool) {
 	return d, s, true
 }
 
-// decodeElementsAVX2 decodes elements from src[s] to dst[d] while both offsets are below their
-// ends. It stops before a long literal, a copy with a four-byte offset, or an invalid element.
+// decodeElementsAVX2 decodes elements from src[s] to dst[d] as long as both offsets are below their
+// limits. It stops before a long literal, a copy with a four-byte offset, or an invalid element.
 //
 //go:noescape
 func decodeElementsAVX2(dst, src *byte, d, s, dstEnd, srcEnd int, t *snappyTables) (nextD, nextS int)

@@ -134,8 +134,9 @@ func Decode[T Number](h *Hybrid, dst []T) error {
 	return nil
 }
 
-// decodeShortRuns decodes the RLE runs with one-byte headers that come next, and returns the rest
-// of dst, which is not empty. Clustered data has many such runs, each of only a few values.
+// decodeShortRuns decodes the upcoming RLE runs that have one-byte headers. It returns the unfilled
+// rest of dst, which is never empty. Clustered data has many such runs, each with only a few
+// values.
 func decodeShortRuns[T Number](h *Hybrid, dst []T) []T {
 	size := int(h.width+7) / 8
 	data, pos, mask := h.data, h.pos, uint64(1)<<(8*size)-1
@@ -146,7 +147,7 @@ func decodeShortRuns[T Number](h *Hybrid, dst []T) []T {
 			break
 		}
 		v := T(word >> 8 & mask)
-		for i := 0; i < n; i += 8 { // the next run overwrites the excess
+		for i := 0; i < n; i += 8 { // this may write too many values, but the next run overwrites the excess
 			to := (*[8]T)(dst[i:])
 			to[0], to[1], to[2], to[3], to[4], to[5], to[6], to[7] = v, v, v, v, v, v, v, v
 		}

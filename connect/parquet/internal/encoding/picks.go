@@ -2,7 +2,8 @@ package encoding
 
 import "github.com/rainsql/rainsql/connect/parquet/internal/meta"
 
-// Picks selects some of the next values of a page. Reading them consumes the other values too.
+// Picks selects some of the upcoming values of a page. Reading the selected values also consumes
+// the values that are not selected.
 type Picks struct {
 	At []int32 // ascending indexes of the selected values
 	Of int     // number of values to consume
@@ -11,7 +12,7 @@ type Picks struct {
 	spans []Span
 }
 
-// Pick copies the selected elements of all to dst.
+// Pick copies the selected elements of the slice named all to dst.
 func Pick[T any](p *Picks, dst, all []T) {
 	dst = dst[:len(p.At)]
 	for i, at := range p.At {

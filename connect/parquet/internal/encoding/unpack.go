@@ -11,7 +11,7 @@ import (
 func unpack[T Number](dst []T, data []byte, bit int, width uint) {
 	mask := uint64(1)<<width - 1
 	for done := false; len(dst) > 0; {
-		if bit&7 == 0 && !done { // eight values take exactly as many bytes as one value has bits
+		if bit&7 == 0 && !done { // a group of eight values takes exactly one byte per bit of width
 			n := unpackMultiplesOfEight(dst, data[bit>>3:], width)
 			dst, bit, done = dst[n:], bit+n*int(width), true
 			continue

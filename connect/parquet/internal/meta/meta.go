@@ -129,7 +129,7 @@ type Group struct {
 
 // A Chunk is the metadata of one column in a row group.
 type Chunk struct {
-	Elsewhere    bool // stored in another file
+	Elsewhere    bool // set if the chunk is stored in another file
 	Encrypted    bool
 	HasMeta      bool
 	Physical     Physical

@@ -79,8 +79,8 @@ func readGroup(r *thrift.Reader, t thrift.Type) Group {
 	return g
 }
 
-// KeepDecoded decodes the given number of column chunks once, for all later calls to Chunks. It has
-// no effect if the metadata is damaged or has more chunks.
+// KeepDecoded decodes the given number of column chunks and caches them for all later calls to
+// Chunks. It has no effect if the metadata is damaged or has more chunks than that.
 func (g *Group) KeepDecoded(chunks int) {
 	all := make([]Chunk, 0, chunks)
 	err := g.Chunks(func(_ int, c *Chunk) error {
