@@ -140,7 +140,9 @@ func (r *gatewayJob) completeJob(ctx context.Context, a *attempt) error {
 			e.Rows += w.GetRows()
 		}
 		e.Kind = state.JobCommit
-		if r.continuous != 0 {
+		// The key starts the next epoch in the same slots. If the job's parallelism has changed,
+		// the next epoch must ask for new slots instead.
+		if r.continuous != 0 && a.job.Width == slotsNeeded(r.graph) {
 			_, _ = rand.Read(e.Key[:]) // cannot fail
 		}
 		index, err := r.commitFiles(ctx, e, list)
