@@ -34,16 +34,24 @@ func Match(pattern, name string) (bool, error) {
 }
 
 // A Matcher is a compiled glob.
-type Matcher struct{ glob glob }
+type Matcher struct {
+	directory string // the literal directory at the start of the glob, or ""
+	rest      glob
+}
 
 // NewMatcher compiles a glob. See [Match] for the syntax.
 func NewMatcher(pattern string) (*Matcher, error) {
 	g, err := parseGlob(pattern)
-	return &Matcher{g}, err
+	prefix := g.prefix()
+	directory := prefix[:strings.LastIndexByte(prefix, '/')+1]
+	return &Matcher{directory, g[utf8.RuneCountInString(directory):]}, err
 }
 
 // Match reports whether name matches the glob.
-func (m *Matcher) Match(name string) bool { return m.glob.match(name) }
+func (m *Matcher) Match(name string) bool {
+	rest, ok := strings.CutPrefix(name, m.directory)
+	return ok && (len(m.rest) == 1 && m.rest[0].kind == 'd' || m.rest.match(rest))
+}
 
 // A glob is a sequence of parts, each of which matches a portion of a name.
 type glob []globPart

@@ -88,7 +88,7 @@ func (s *Store) List(ctx context.Context, pattern string) ([]FileInfo, error) {
 		return nil, err
 	}
 	defer s.endCall()
-	all, err := s.backend.List(ctx, m.glob.prefix(), pattern)
+	all, err := s.backend.List(ctx, m.directory+m.rest.prefix(), pattern)
 	if err != nil {
 		return nil, err
 	}
