@@ -142,7 +142,7 @@ func TestBackupIntoStore(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := Backup(t.Context(), s.Store, tiny(disk), BackupOptions{}); err == nil ||
-		!strings.Contains(err.Error(), "contains files, not a backup") {
+		!strings.Contains(err.Error(), "non-empty file store, not a backup") {
 		t.Error(err)
 	}
 	if got := backedUp(t, disk); got["mine"] != "x" || len(got) == len(first) {
@@ -553,7 +553,8 @@ func TestIncompleteBackup(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err = Backup(t.Context(), s.Store, tiny(disk), BackupOptions{})
-		if (err == nil) != incomplete || err != nil && !strings.Contains(err.Error(), "contains files, not a backup") {
+		if (err == nil) != incomplete ||
+			err != nil && !strings.Contains(err.Error(), "non-empty file store, not a backup") {
 			t.Errorf("a backup to %q: %v", names, err)
 		}
 	}

@@ -92,7 +92,7 @@ func TestContinuousCommands(t *testing.T) {
 		{args: "job resume hot", errs: "job hot resumed\n"},
 		{args: "jobs --epochs hot", out: "id,name,status,"},
 		{args: "jobs --epochs none", code: 1, errs: `continuous job "none" does not exist`},
-		{args: "job drop --drain hot", errs: "job hot drained and dropped\n"},
+		{args: "job drop --drain hot", errs: "job hot has been drained and dropped\n"},
 		{args: "job drop hot", code: 1, errs: `continuous job "hot" does not exist; run 'rainsql jobs' to list jobs`},
 		{args: "job pause a/b", code: 1, errs: `"a/b": invalid continuous job: the name must consist of 1 to 128 letters, `},
 		{args: "job drop bad", errs: "job bad dropped\n"},

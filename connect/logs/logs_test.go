@@ -86,8 +86,8 @@ func FuzzLines(f *testing.F) {
 	})
 }
 
-// TestIsAccess checks that IsAccess recognizes a line only if the line endings within the bytes that
-// IsAccess reads.
+// TestIsAccess checks that IsAccess recognizes a line only if the line endings within the bytes
+// that IsAccess reads.
 func TestIsAccess(t *testing.T) {
 	const line = `::1 - - [05/Jan/2026:10:00:00 +0000] "GET / HTTP/1.1" 200 5`
 	for text, want := range map[string]bool{

@@ -108,7 +108,7 @@ func TestBoundsOfOtherWriters(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, l, m := &Source{orders: c.orders}, &leaf{elem: elem, leafReading: reading},
+		s, l, m := &Source{fileLayout: &fileLayout{orders: c.orders}}, &leaf{elem: elem, leafReading: reading},
 			&meta.Chunk{Values: 3, Stats: c.stats}
 		greater := s.excludesChunk(l, connect.Condition{Op: connect.Greater, Value: c.most}, m)
 		same := s.excludesChunk(l, connect.Condition{Op: connect.Equal, Value: c.other}, m)
@@ -133,7 +133,8 @@ func TestBoundsOfOtherWriters(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, l := &Source{orders: known, createdBy: writer}, &leaf{elem: elem, leafReading: reading}
+		s := &Source{fileLayout: &fileLayout{orders: known, createdBy: writer}}
+		l := &leaf{elem: elem, leafReading: reading}
 		if got := s.excludesChunk(l, connect.Condition{Op: connect.Greater, Value: 2.0},
 			&meta.Chunk{Values: 3, Stats: stats}); got != c.want {
 			t.Errorf("%d NaN by %q: none is greater than all numbers: %t", c.nans, c.writer, got)

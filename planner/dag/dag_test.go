@@ -289,7 +289,7 @@ func TestDecodeRefuses(t *testing.T) {
 	for _, c := range []struct{ old, new, want string }{
 		{`"version":1`, `"version":9`, "version 9"},
 		{`"op":"sort"`, `"op":"explode"`, "unknown operator"},
-		{`"tasks":2`, `"tasks":0`, "0 tasks"},
+		{`"tasks":2`, `"tasks":0`, "tasks in a stage: 0"},
 		{`"kind":"hash"`, `"kind":"psychic"`, "unknown exchange"},
 		{`"keys":[0]`, `"keys":[7]`, "column 7 is out of range"},
 		{`"stages"`, `"scenes"`, "unknown field"},

@@ -272,12 +272,12 @@ func TestCheckedStages(t *testing.T) {
 		want   string
 	}{
 		"as it is":       {func(*dag.Graph) {}, ""},
-		"no stages":      {func(g *dag.Graph) { g.Stages = nil }, "0 stages"},
+		"no stages":      {func(g *dag.Graph) { g.Stages = nil }, "stages in a graph: 0"},
 		"no stage":       {func(g *dag.Graph) { g.Stages[1] = nil }, "invalid destination stage 1"},
 		"no first stage": {func(g *dag.Graph) { g.Stages[0] = nil }, "stage 0 is missing"},
-		"no tasks":       {func(g *dag.Graph) { g.Stages[0].Tasks = 0 }, "0 tasks"},
+		"no tasks":       {func(g *dag.Graph) { g.Stages[0].Tasks = 0 }, "tasks in a stage: 0"},
 		"all tasks":      {func(g *dag.Graph) { manyTasks(g, 4096) }, ""},
-		"more tasks":     {func(g *dag.Graph) { manyTasks(g, 4097) }, "4097 tasks"},
+		"more tasks":     {func(g *dag.Graph) { manyTasks(g, 4097) }, "tasks in a stage: 4097"},
 		"no operators":   {func(g *dag.Graph) { g.Stages[0].Ops = nil }, "no operators"},
 		"an operator unread": {func(g *dag.Graph) {
 			g.Stages[0].Ops = append(g.Stages[0].Ops, g.Stages[0].Ops[0])

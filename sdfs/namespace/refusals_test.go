@@ -85,10 +85,10 @@ func TestRefusals(t *testing.T) {
 		{Entry{Kind: Merge, Name: "c", Lease: lease, Count: 1, Blocks: []Block{blk(9, 50)}},
 			`"c": no such file in the store`},
 
-		{commit(), "invalid request: a commit cannot have 0 changes"},
+		{commit(), "invalid request: invalid number of changes in a commit: 0"},
 		{commit(slices.Repeat([]Entry{{Kind: Remove, Name: "c"}}, MaxList)...), `"c": no such file in the store`},
 		{commit(slices.Repeat([]Entry{{Kind: Remove, Name: "c"}}, MaxList+1)...),
-			"invalid request: a commit cannot have 65537 changes"},
+			"invalid request: invalid number of changes in a commit: 65537"},
 		{commit(merge(10, 2, 2, 3, blk(9, 50))), "the lease has expired"},
 		{commit(Entry{Kind: Merge, Name: "a"}), `"a": invalid request: a commit can contain only creates, replaces, appends, renames and removes`},
 		{commit(Entry{Kind: Commit, Name: "a"}), `"a": invalid request: a commit can contain only creates, replaces, appends, renames and removes`},

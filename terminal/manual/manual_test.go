@@ -94,7 +94,7 @@ func TestFind(t *testing.T) {
 		{"stdin", "kubectl logs"},
 		{"disk full", "Free up space or add a server"},
 		{"time zone", "SET timezone"},
-		{"money", "DECIMAL keeps amounts exact"},
+		{"money", "To keep amounts exact"},
 		{"fixed width", "substring(line"},
 		{"tail", "FOLLOW"},
 		{"url", "FROM stdin"},

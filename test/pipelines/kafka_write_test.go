@@ -40,6 +40,6 @@ func TestKafkaWrites(t *testing.T) {
 		failed+"'", "max.request.size")
 	u.run("TRANSFORM 1 AS n INTO '" + failed + "'")
 	await(t, lines(`{"n":1}`), func() string { return texts(k.Consume(t, "failed")) })
-	u.expectError("FROM '"+failed+"' FOLLOW AGGREGATE count(*) AS n INTO '"+k.URL+"/counts'", "needs a key")
+	u.expectError("FROM '"+failed+"' FOLLOW AGGREGATE count(*) AS n INTO '"+k.URL+"/counts'", "requires the key option")
 	u.expectError("FROM '"+failed+"' INTO '"+k.URL+"/avro' (format = 'avro')", "cannot be written")
 }

@@ -87,7 +87,7 @@ func TestPostgresReadsAndWrites(t *testing.T) {
 		u.run(write("(1, 'd'), (3, 'x'), (4, 'e')", "(key = id, delete = id = 3)"))
 		expectTable("1,d", "2,b", "4,e")
 		u.expectError(write("(5, 'f'), (1, 'g')", ""), "duplicate key")
-		u.expectError(write("(5, 'f'), (5, 'g')", "(key = id)"), "different rows have the key (5)")
+		u.expectError(write("(5, 'f'), (5, 'g')", "(key = id)"), "different rows have the same key: (5)")
 		u.expectError(write("(5, 'f'), (6, chr(0))", "(mode = 'replace')"), "U+0000", `Odd \"name`)
 		u.expectError("TRANSFORM 1 AS idd INTO '"+db.URL+"/target'", `no column "idd"`)
 		expectTable("1,d", "2,b", "4,e")
