@@ -146,7 +146,10 @@ func (c *chunk) skipFlat(n int) error {
 			if err := c.load(); err != nil {
 				return err
 			}
-			_, valid, err := c.rowsWithValue(k)
+			valid, err := k, error(nil)
+			if c.leaf.maxDef > 0 {
+				valid, err = encoding.CountOnes(&c.defs, k)
+			}
 			if err != nil {
 				return err
 			}

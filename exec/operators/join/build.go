@@ -294,6 +294,19 @@ func (p *rowPairs) probeRows(sel []int32) []int32 {
 	return p.rows
 }
 
+// alignWithProbe rewrites the build rows so that there is one for each row of b, including the rows
+// that are not selected. It returns the rows of b that are in a pair. No row may be in two pairs.
+func (p *rowPairs) alignWithProbe(b *op.Batch) (sel []int32) {
+	sel = slices.Clone(p.probeRows(b.Sel))
+	aligned := vec.Scratch(p.old[1], b.Rows)
+	clear(aligned)
+	for i, row := range sel {
+		aligned[row] = p.build[i]
+	}
+	p.build, p.old[1] = aligned, p.build
+	return sel
+}
+
 // hasEachProbeRowOnce reports whether the pairs contain every probe row exactly once, in order.
 func (p *rowPairs) hasEachProbeRowOnce(rows int) bool {
 	if len(p.probe) != rows {

@@ -386,6 +386,11 @@ func (j *Join) emitPairs(ctx context.Context, b *op.Batch, out op.Output) (op.Fl
 	// be copied.
 	unchanged := b.Sel == nil && j.pairs.hasEachProbeRowOnce(b.Rows)
 	next := &op.Batch{Cols: make([]arrow.Array, len(j.spec.Out)), Rows: n, Split: b.Split}
+	// If most probe rows have one match, the output selects them instead of copying them. The build
+	// columns are then aligned with the probe batch.
+	if !unchanged && j.build.single && n >= b.Rows-b.Rows/4 && j.spec.Kind == dag.InnerJoin {
+		unchanged, next.Rows, next.Sel = true, b.Rows, j.pairs.alignWithProbe(b)
+	}
 	var gathered []arrow.Array
 	defer func() { vec.ReleaseAll(gathered) }()
 	for i, at := range j.spec.Out {

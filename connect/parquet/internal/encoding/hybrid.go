@@ -89,6 +89,9 @@ func (h *Hybrid) Run() (value uint32, n int, err error) {
 // Skip skips n values.
 func (h *Hybrid) Skip(n int) error {
 	for n > 0 {
+		if h.run == 0 && h.group == 0 {
+			n = h.skipShortRuns(n)
+		}
 		if err := h.next(); err != nil {
 			return err
 		}
@@ -104,6 +107,17 @@ func (h *Hybrid) Skip(n int) error {
 		n -= k
 	}
 	return nil
+}
+
+// skipShortRuns skips fewer than n values in RLE runs with one-byte headers, and returns how many
+// of the n values remain.
+func (h *Hybrid) skipShortRuns(n int) int {
+	step, pos := 1+int(h.width+7)/8, h.pos
+	for ; pos+step <= len(h.data) && h.data[pos]&0x81 == 0 && int(h.data[pos]>>1) < n; pos += step {
+		n -= int(h.data[pos] >> 1)
+	}
+	h.pos = pos
+	return n
 }
 
 // Number is the set of types that levels and dictionary codes are decoded to.

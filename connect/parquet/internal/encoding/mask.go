@@ -48,3 +48,25 @@ func DecodeMask(h *Hybrid, dst []uint8) (ones int, err error) {
 func PackMask(mask []uint8) byte {
 	return byte(binary.LittleEndian.Uint64(mask) * 0x0102040810204080 >> 56)
 }
+
+// CountOnes skips n levels that are one bit wide, and returns how many of them are 1.
+func CountOnes(h *Hybrid, n int) (ones int, err error) {
+	for n > 0 {
+		if err := h.next(); err != nil {
+			return 0, err
+		}
+		if h.run > 0 {
+			if h.value > 1 {
+				return 0, ErrLevel
+			}
+			k := min(n, h.run)
+			h.run, n, ones = h.run-k, n-k, ones+k*int(h.value)
+			continue
+		}
+		k := min(n, h.group, 56) // eight bytes hold 56 bits at any offset
+		word := binary.LittleEndian.Uint64(h.data[h.bit>>3 : cap(h.data)])
+		ones += bits.OnesCount64(word >> (h.bit & 7) & (1<<k - 1))
+		h.group, h.bit, n = h.group-k, h.bit+k, n-k
+	}
+	return ones, nil
+}

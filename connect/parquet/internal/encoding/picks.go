@@ -1,6 +1,10 @@
 package encoding
 
-import "github.com/rainsql/rainsql/connect/parquet/internal/meta"
+import (
+	"encoding/binary"
+
+	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
+)
 
 // Picks selects some of the upcoming values of a page. Reading the selected values also consumes
 // the values that are not selected.
@@ -23,11 +27,32 @@ func Pick[T any](p *Picks, dst, all []T) {
 // Codes returns the selected dictionary codes. The result is valid until the next call.
 func (p *Picks) Codes(h *Hybrid) ([]int32, error) {
 	p.codes = resized(p.codes, p.Of)
+	if len(p.At) < p.Of/16 {
+		return p.codes[:len(p.At)], p.findFewCodes(h)
+	}
 	if err := Decode(h, p.codes); err != nil {
 		return nil, err
 	}
 	Pick(p, p.codes, p.codes)
 	return p.codes[:len(p.At)], nil
+}
+
+// findFewCodes implements Codes by stepping over the runs, and unpacking only the selected codes.
+func (p *Picks) findFewCodes(h *Hybrid) error {
+	next := 0
+	for i, at := range p.At {
+		if err := h.Skip(int(at) - next); err != nil {
+			return err
+		}
+		if err := h.next(); err != nil {
+			return err
+		}
+		if p.codes[i], next = int32(h.value), int(at); h.run == 0 {
+			word := binary.LittleEndian.Uint64(h.data[h.bit>>3 : cap(h.data)])
+			p.codes[i] = int32(word >> (h.bit & 7) & (1<<h.width - 1))
+		}
+	}
+	return h.Skip(p.Of - next)
 }
 
 // ReadPicked fills dst with the selected values.
