@@ -1,7 +1,9 @@
 package offheap
 
 import (
+	"cmp"
 	"os"
+	"slices"
 	"sync"
 	"unsafe"
 
@@ -133,4 +135,20 @@ func unmap(b []byte) {
 		// Splitting a mapping fails if the process has too many. The memory can still be returned.
 		_ = unix.Madvise(b, unix.MADV_DONTNEED)
 	}
+}
+
+// unmapTogether unmaps blocks with one call for each sequence of adjacent ones.
+func unmapTogether(blocks [][]byte) {
+	address := func(b []byte) uintptr { return uintptr(unsafe.Pointer(unsafe.SliceData(b))) }
+	slices.SortFunc(blocks, func(a, b []byte) int { return cmp.Compare(address(a), address(b)) })
+	var run []byte
+	for _, b := range blocks {
+		if address(run)+uintptr(len(run)) == address(b) {
+			run = unsafe.Slice(&run[0], len(run)+len(b))
+			continue
+		}
+		unmap(run)
+		run = b
+	}
+	unmap(run)
 }

@@ -76,6 +76,21 @@ func (a *Allocator) Free(b []byte) {
 	a.under.Free(b)
 }
 
+// FreeAll frees several blocks, and overwrites the slice. It unmaps adjacent blocks together, which
+// avoids splitting their huge pages.
+func (a *Allocator) FreeAll(blocks [][]byte) {
+	mapped := blocks[:0]
+	for _, b := range blocks {
+		if cap(b) >= a.least && unregister(b) {
+			a.count(b, -1)
+			mapped = append(mapped, b[:cap(b)])
+		} else {
+			a.under.Free(b)
+		}
+	}
+	unmapTogether(mapped)
+}
+
 // count records that a mapping was added (n = 1) or removed (n = -1).
 func (a *Allocator) count(b []byte, n int32) {
 	mappedBytes.Add(int64(n) * int64(cap(b)))

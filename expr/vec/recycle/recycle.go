@@ -6,6 +6,7 @@ package recycle
 import (
 	"math/bits"
 	"reflect"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -171,11 +172,14 @@ func (p *Pool) Close() {
 func (p *Pool) Trim() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for i, list := range p.free {
-		for _, b := range list {
+	blocks := slices.Concat(p.free[:]...)
+	clear(p.free[:])
+	if bulk, ok := p.under.(interface{ FreeAll([][]byte) }); ok {
+		bulk.FreeAll(blocks)
+	} else {
+		for _, b := range blocks {
 			p.under.Free(b)
 		}
-		p.free[i] = nil
 	}
 	totalIdle.Add(int64(-p.idle))
 	p.idle = 0
