@@ -20,6 +20,9 @@ export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath -tags=$(TAGS) -gcflags=al
 VERSION ?= $(shell git describe --tags --dirty 2>/dev/null)
 LDFLAGS := -s -w $(if $(VERSION),-X main.version=$(VERSION))
 BUILD   := $(GO) build -buildvcs=auto -ldflags '$(LDFLAGS)'
+# Releases and packages use profile-guided optimization. Other builds do not, because it recompiles
+# every dependency, which takes minutes.
+PGO     := -pgo=cmd/rainsql/release.pgo
 PREFIX  ?= /usr/local
 DESTDIR ?=
 
@@ -76,7 +79,7 @@ ARCH ?= $(shell $(GO) env GOHOSTARCH)
 PACKAGE_VERSION ?= $(if $(VERSION),$(shell echo '$(VERSION)' | sed 's/^v//; s/-/+/; s/-/./g'),$(shell git log -1 --format=0.0.0~git%cd.%h --date=format:%Y%m%d 2>/dev/null || echo 0.0.0))
 packages: build $(BIN)/nfpm ## Build dist/*.deb and *.rpm for ARCH (default: this machine's)
 	@mkdir -p $(OUT)/package dist
-	GOOS=linux GOARCH=$(ARCH) $(BUILD) -o $(OUT)/package/rainsql ./cmd/rainsql
+	GOOS=linux GOARCH=$(ARCH) $(BUILD) $(PGO) -o $(OUT)/package/rainsql ./cmd/rainsql
 	@for shell in bash zsh fish; do $(BIN)/rainsql completion $$shell > $(OUT)/package/rainsql.$$shell || exit 1; done
 	@gzip -9n < docs/man/rainsql.1 > $(OUT)/package/rainsql.1.gz
 	@sed 's|/usr/local/bin|/usr/bin|; /^# The packages install it/d' deploy/rainsql.service > $(OUT)/package/rainsql.service
@@ -94,7 +97,7 @@ release: build ## Build reproducible archives for Linux, macOS and Windows in di
 		os=$${platform%/*} arch=$${platform#*/}; to=$(RELEASED)-$$os-$$arch; \
 		mkdir -p $$to/completions; \
 		echo "Building for $$platform"; \
-		GOOS=$$os GOARCH=$$arch $(BUILD) -o $$to/ ./cmd/rainsql; \
+		GOOS=$$os GOARCH=$$arch $(BUILD) $(PGO) -o $$to/ ./cmd/rainsql; \
 		for shell in bash zsh fish; do $(BIN)/rainsql completion $$shell > $$to/completions/rainsql.$$shell; done; \
 		cp LICENSE README.md docs/man/rainsql.1 $$to/; \
 	done
@@ -280,6 +283,13 @@ bench: build ## Compare with DuckDB and Polars, and write bench/engines/RESULTS.
 bench-standard: build ## Compare ClickBench and TPC-DS with DuckDB, and write bench/standard/RESULTS.md; takes ARGS (needs Python 3.10)
 	sh bench/standard/install.sh
 	bench/standard/work/venv/bin/python bench/standard/run.py $(BIN)/rainsql $(ARGS)
+
+.PHONY: pgo-profile
+pgo-profile: ## Record the profile that release builds are optimized for (run make bench-standard first)
+	@mkdir -p $(OUT)
+	$(GO) test -run '^$$' -bench QueryDirectory -benchtime 2x -o $(OUT)/bench.test -cpuprofile $(OUT)/cpu.prof \
+		./bench -query-dir $(CURDIR)/bench/standard/work/tpcds
+	$(GO) tool pprof -proto -output cmd/rainsql/release.pgo $(OUT)/bench.test $(OUT)/cpu.prof
 
 .PHONY: bench-parts
 bench-parts: ## Run the Go microbenchmarks
