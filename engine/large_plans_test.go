@@ -61,6 +61,22 @@ func TestRulesForLargeInputs(t *testing.T) {
 			"name,n,m\na,85714,12\nb,42858,12\n,42857,12\n,171429,12\n",
 		},
 		{
+			"push-scalar",
+			`SELECT count(*) AS n FROM sales JOIN names ON id = shop WHERE name = (SELECT min(name) FROM names)`,
+			"n\n85714\n",
+		},
+		{
+			"reduce-build",
+			`SELECT id, n FROM (SELECT id FROM names LIMIT 2) AS few
+				LEFT JOIN (SELECT item, count(*) AS n FROM sales GROUP BY item) AS a ON id = item ORDER BY 1`,
+			"id,n\n0,3000\n1,3000\n",
+		},
+		{
+			"existence-joins", // without the rule, the join would have 450 million rows
+			`SELECT count(DISTINCT a.shop) AS n FROM sales AS a JOIN sales AS b ON a.item = b.item AND a.shop <> b.shop`,
+			"n\n7\n",
+		},
+		{
 			"", // both joins pass their keys to the scan
 			`SELECT name, count(*) AS n FROM sales JOIN (SELECT * FROM names WHERE id IN (1, 4)) AS a ON id = shop
 				JOIN (VALUES (1), (12)) AS v(x) ON x = amount GROUP BY 1 ORDER BY 1`,
