@@ -78,6 +78,17 @@ func ValuePrefixes(a arrow.Array) func(int) uint64 {
 	return nil
 }
 
+// HaveComparablePrefixes reports whether the prefixes of two types that can be compared are in the
+// same order as their values. The prefix of a decimal depends on its scale.
+func HaveComparablePrefixes(a, b arrow.DataType) bool {
+	x, isDecimal := a.(*arrow.Decimal128Type)
+	if !isDecimal {
+		return true
+	}
+	y, isDecimal := b.(*arrow.Decimal128Type)
+	return isDecimal && x.Scale == y.Scale
+}
+
 func isOrderedByBytes(a arrow.Array) bool {
 	return vec.IsText(a.DataType()) && !types.IsJSON(a.DataType())
 }

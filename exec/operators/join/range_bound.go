@@ -27,7 +27,7 @@ type rangeBound struct {
 	probe       *expr.Evaluator
 	probeValues arrow.Array // value of each row of the current probe batch
 	missing     vec.Validity
-	prefix      func(int) uint64 // nil if the type has no prefixes
+	prefix      func(int) uint64 // nil if prefixes cannot be used
 	compare     func(probe, build int) int
 }
 
@@ -83,6 +83,9 @@ func (b *rangeBound) computeProbeValues(batch *op.Batch) error {
 	}
 	b.probeValues, b.missing, b.prefix, b.compare = asked, vec.ValidityOf(asked), sorter.ValuePrefixes(asked),
 		vec.Comparer(asked, b.values)
+	if !sorter.HaveComparablePrefixes(asked.DataType(), b.values.DataType()) {
+		b.prefix = nil
+	}
 	return nil
 }
 
