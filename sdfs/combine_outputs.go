@@ -16,7 +16,8 @@ import (
 type WriterOutput struct {
 	Entry    namespace.Entry // the entry that would commit this output alone
 	Position int64           // sort key among the pieces of one file
-	// the directory that contains this file, numbered by Position; zero for a standalone file
+	// Folder is the output directory, whose files are named in order of Position. It is zero if the
+	// output is a single file.
 	Folder      Folder
 	Placeholder bool // keep the file only if no other files are written to its directory
 }

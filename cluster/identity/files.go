@@ -101,7 +101,7 @@ func readGossip(disk vfs.FS) ([]byte, error) {
 	}
 	key, err := base64.StdEncoding.DecodeString(strings.TrimSpace(string(text)))
 	if err != nil || len(key) != gossipBytes {
-		return nil, fmt.Errorf("%s is not a %d-byte key in base64: copy it again from the authority's directory",
+		return nil, fmt.Errorf("%s is not a %d-byte key in base64: copy the file again from the CA directory",
 			disk.Path(gossipFile), gossipBytes)
 	}
 	return key, nil
@@ -125,7 +125,7 @@ func readAuthorities(disk vfs.FS, name string) ([]*x509.Certificate, error) {
 		}
 		c, err := x509.ParseCertificate(block.Bytes)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w: copy it again from the authority's directory", path, err)
+			return nil, fmt.Errorf("%s: %w: copy the file again from the CA directory", path, err)
 		}
 		// A leaf certificate among the roots would be trusted without verification.
 		if !c.IsCA || !c.BasicConstraintsValid {
@@ -135,7 +135,7 @@ func readAuthorities(disk vfs.FS, name string) ([]*x509.Certificate, error) {
 		list = append(list, c)
 	}
 	if len(list) == 0 || strings.Contains(string(data), "-----BEGIN") {
-		return nil, fmt.Errorf("%s is not a complete PEM certificate: copy it again from the authority's directory",
+		return nil, fmt.Errorf("%s is not a complete PEM certificate: copy the file again from the CA directory",
 			path)
 	}
 	return list, nil

@@ -94,8 +94,8 @@ func (n *Node) recoveredWithoutSelf(ctx context.Context, addr string, resp *api.
 	since := time.Duration(resp.GetNowMicros()-me.GetSinceMicros()) * time.Microsecond
 	if n.clusterHadLeaderFor(ctx) <= since {
 		return fmt.Errorf("the cluster lost quorum and was recovered at %s without this server; "+
-			"to join the recovered cluster and keep this server's blocks, remove %s, "+
-			"%s and raft from the data directory and restart with --join %[1]s",
+			"to join the recovered cluster and keep this server's blocks, delete the files %s and "+
+			"%s and the directory raft in the data directory, then restart with --join %[1]s",
 			addr, identityName, peersName)
 	}
 	n.log.Error("split brain: two clusters are accepting writes because a server was started with --recover while "+

@@ -9,8 +9,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/decimal128"
 )
 
-// TestDecimalsAsFractions compares DECIMAL conversion to FLOAT, division and ordering with big.Rat,
-// for all precisions and scales.
+// TestDecimalsAsFractions uses big.Rat as the reference for three DECIMAL operations: conversion to
+// FLOAT, division and comparison. It covers every precision and scale.
 func TestDecimalsAsFractions(t *testing.T) {
 	r := rand.New(rand.NewPCG(41, 42))
 	random := func() (decimal128.Num, int, *big.Rat) {

@@ -121,7 +121,8 @@ func (c *Cursor) Next(flush func() error) (bool, error) {
 	if c.Row < c.Batch.Rows {
 		return true, nil
 	}
-	if c.Batch.Rows > 0 { // with an empty batch, Row may refer to the first spilled batch instead
+	// Keep Row if there is no current batch: it may then be a position in the first spilled batch.
+	if c.Batch.Rows > 0 {
 		c.releaseBatch()
 		c.Row = 0
 	}
