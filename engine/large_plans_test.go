@@ -67,9 +67,22 @@ func TestRulesForLargeInputs(t *testing.T) {
 		},
 		{
 			"reduce-build",
-			`SELECT id, n FROM (SELECT id FROM names LIMIT 2) AS few
+			`SELECT id, n FROM (SELECT id FROM names ORDER BY id LIMIT 2) AS few
 				LEFT JOIN (SELECT item, count(*) AS n FROM sales GROUP BY item) AS a ON id = item ORDER BY 1`,
 			"id,n\n0,3000\n1,3000\n",
+		},
+		{
+			"reduce-build", // NULL keys match
+			`SELECT id, n FROM (SELECT id FROM names ORDER BY id NULLS FIRST LIMIT 2) AS few
+				JOIN (SELECT amount, count(*) AS n FROM sales GROUP BY amount) AS a ON id IS NOT DISTINCT FROM amount
+				ORDER BY 1`,
+			"id,n\n0,10490\n,13637\n",
+		},
+		{
+			"reduce-build", // NULL keys do not match
+			`SELECT id FROM (SELECT id FROM names ORDER BY id NULLS FIRST LIMIT 2) AS few
+				ANTI JOIN sales ON amount = id`,
+			"id\n\n",
 		},
 		{
 			"existence-joins", // without the rule, the join would have 450 million rows

@@ -111,7 +111,8 @@ func (m *Mux) classify(conn net.Conn) (*protocolListener, net.Conn) {
 	if err != nil {
 		return nil, nil
 	}
-	// Everything that is not Raft goes to the gRPC server, which closes connections that are not gRPC.
+	// Everything that is not Raft goes to the gRPC server, which closes connections that are not
+	// gRPC.
 	to := m.grpc
 	if string(first) == raftPreface {
 		if secure != nil && m.allow != nil && m.allow(secure) != nil || !m.isForThisNode(r) {

@@ -139,7 +139,7 @@ func (f *firstRowsFilter) findGroups(b *op.Batch) (prefix func(row int32) uint64
 	return sorter.Prefixes(b.Cols[f.sort.Column], order), f.table.Insert(keys, b.Len(), f.groups)
 }
 
-// candidates returns the rows of b that are not known to have enough rows of their key before them.
+// candidates returns the rows of b that may be among the first rows of their key.
 func (f *firstRowsFilter) candidates(b *op.Batch, prefix func(row int32) uint64) []int32 {
 	rows := make([]int32, 0, len(f.groups)/4)
 	for i, g := range f.groups {

@@ -9,7 +9,7 @@ import (
 )
 
 // The rules in this file add a semi join that removes rows early. The original join or filter stays
-// in place and would remove the same rows later, so the added join affects only the speed.
+// in place and would remove the same rows later, so the result is the same.
 
 const (
 	// minRowsForKeyFilter is the estimated number of rows below which a semi join saves too little.
@@ -36,7 +36,9 @@ func pushScalarSubqueries(ctx context.Context, plan *logical.Sink) *logical.Sink
 		}
 		for _, c := range logical.Conjuncts(f.Cond) {
 			key, ok := logical.KeyOf(c, j.Left, j.Right)
-			if !ok || key.NullSafe || !isSafe(key.Left) || !isSafe(key.Right) {
+			// An empty subquery yields NULL, but gives the semi join no rows. The two agree only if
+			// the comparison is then NULL as well.
+			if !ok || key.NullSafe || !isSafe(key.Left) || !isSafe(key.Right) || !isNullWith(key.Right, j.Right) {
 				continue
 			}
 			target := findKeyFilterTarget(j.Left, []logical.JoinKey{key}, sizes)
@@ -52,6 +54,9 @@ func pushScalarSubqueries(ctx context.Context, plan *logical.Sink) *logical.Sink
 // applies where the right input would otherwise be processed in full: if the join must build a hash
 // table from it, or if it is aggregated before the join.
 func reduceBuildSides(ctx context.Context, plan *logical.Sink) *logical.Sink {
+	if canStopEarly(plan) { // the rule reads the whole left input before the join produces a row
+		return plan
+	}
 	return transformAndShare(ctx, plan, func(n logical.Node, tables *tableSharer) logical.Node {
 		sizes := tables.sizes
 		j, ok := n.(*logical.Join)
@@ -73,6 +78,31 @@ func reduceBuildSides(ctx context.Context, plan *logical.Sink) *logical.Sink {
 		left, copied, replacements := tables.share(j.Left, "join keys")
 		return j.With([]logical.Node{left, target.addSemiJoin(copied, replacements)})
 	})
+}
+
+// canStopEarly reports whether the plan has a LIMIT that can be satisfied before a join has read
+// all its input.
+func canStopEarly(plan *logical.Sink) (found bool) {
+	visit := func(n logical.Node) {
+		limit, ok := n.(*logical.Limit)
+		found = found || ok && mayStreamFromJoin(limit.Input)
+	}
+	logical.Walk(plan.Input, visit)
+	for _, sh := range plan.Shared {
+		logical.Walk(sh.Input, visit)
+	}
+	return found
+}
+
+// mayStreamFromJoin reports whether n may produce rows while a join below it is still running.
+func mayStreamFromJoin(n logical.Node) bool {
+	switch n.(type) {
+	case *logical.Sort, *logical.Aggregate:
+		return false
+	case *logical.Join, *logical.SharedScan:
+		return true
+	}
+	return slices.ContainsFunc(n.Inputs(), mayStreamFromJoin)
 }
 
 // A keyFilterTarget is the lowest node of a plan at which rows can be removed by their keys.

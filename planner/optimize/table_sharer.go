@@ -21,7 +21,9 @@ type tableSharer struct {
 func (s *tableSharer) share(n logical.Node, name string) (same, copied logical.Node, replacements map[int]expr.Expr) {
 	s.lastID++
 	s.added++
-	s.tables = append(s.tables, &logical.Shared{ID: s.lastID, Name: name, Input: n})
+	// The projection lets prune-columns drop the columns that only n itself reads.
+	projected := &logical.Project{Input: n, Items: passedItems(n.Columns())}
+	s.tables = append(s.tables, &logical.Shared{ID: s.lastID, Name: name, Input: projected})
 	first, second := &logical.SharedScan{ID: s.lastID, Name: name}, &logical.SharedScan{ID: s.lastID, Name: name}
 	s.sizes.AddShared(s.lastID, n)
 	replacements = map[int]expr.Expr{}

@@ -107,7 +107,7 @@ func (r *Buffer) Keep(rows []int32) error {
 	return nil
 }
 
-// Filter keeps the rows of each chunk that the keep function returns.
+// Filter calls keep for each chunk, and keeps only the rows that it returns.
 func (r *Buffer) Filter(keep func(chunk *op.Batch) ([]int32, error)) error {
 	old := *r
 	defer old.Release()

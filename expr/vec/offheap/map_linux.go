@@ -26,8 +26,8 @@ var page = os.Getpagesize()
 func pages(size int) int { return (size + page - 1) &^ (page - 1) }
 
 // mappings tracks the mapped blocks of the process. Blocks smaller than a huge page are consecutive
-// parts of a region, so that they share huge pages. Each block is still unmapped on its own, and
-// its addresses are not handed out again.
+// parts of a region, so that they share huge pages. Each block is still unmapped on its own. The
+// kernel frees the unmapped part of a huge page only under memory pressure.
 var mappings struct {
 	sync.Mutex
 	blocks map[*byte]struct{}

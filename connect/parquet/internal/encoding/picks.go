@@ -37,7 +37,7 @@ func (p *Picks) Codes(h *Hybrid) ([]int32, error) {
 	return p.codes[:len(p.At)], nil
 }
 
-// findFewCodes implements Codes by stepping over the runs, and unpacking only the selected codes.
+// findFewCodes implements Codes by skipping runs and unpacking only the selected codes.
 func (p *Picks) findFewCodes(h *Hybrid) error {
 	next := 0
 	for i, at := range p.At {
