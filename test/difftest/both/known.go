@@ -94,11 +94,12 @@ var knowns = []*Known{
 	},
 	{
 		Name: breaks,
-		Reason: "an internal DuckDB assertion fails, or a function that is translated to a list comprehension has a " +
-			"subquery argument",
+		Reason: "an internal DuckDB assertion fails, DuckDB has no mark join for the type, or a function that is " +
+			"translated to a list comprehension has a subquery argument",
 		is: func(_ *gen.Query, d *Difference, _, _ Answer) bool {
 			return d.Kind == "missing error" && (strings.Contains(d.Detail, "INTERNAL Error") ||
-				strings.Contains(d.Detail, "FATAL Error")) ||
+				strings.Contains(d.Detail, "FATAL Error") ||
+				strings.Contains(d.Detail, "Unimplemented type for mark join")) ||
 				strings.Contains(d.Detail, "subqueries in lambda expressions")
 		},
 	},
