@@ -6,6 +6,7 @@ package lex
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 
@@ -124,6 +125,9 @@ func TokensAt(at lexer.Position, src string) (toks []lexer.Token, errs []*Error)
 			if errs = append(errs, err); err.Stands == 0 {
 				continue
 			}
+		}
+		if len(toks) == cap(toks) { // assume that the rest is as dense, to avoid growing repeatedly
+			toks = slices.Grow(toks, len(toks)*(len(src)-s.off)/s.off+8)
 		}
 		toks = append(toks, t)
 		if t.EOF() {
