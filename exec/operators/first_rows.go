@@ -15,10 +15,12 @@ import (
 // A FirstRowsSpec specifies that only the first rows of each key are needed after a sort or a
 // window.
 type FirstRowsSpec struct {
-	By    []int // key columns
-	Keys  []dag.SortKey
-	Most  int64
-	Added int // if nonzero, the spec applies only if the operator adds this column
+	By   []int // key columns
+	Keys []dag.SortKey
+	Most int64
+	// Limited is the output column that a filter limits to Most, or nil if there is no filter. The
+	// spec applies only if the operator adds that column, and not to an input or computed column.
+	Limited *int
 }
 
 // A bufferingOperator is an operator that holds its input rows until the input ends.
@@ -103,7 +105,7 @@ const (
 
 // filterBatch returns b restricted to the rows that may be needed.
 func (f *firstRowsFilter) filterBatch(b *op.Batch) (*op.Batch, error) {
-	f.off = f.off || f.Added > 0 && f.Added < len(b.Cols)
+	f.off = f.off || f.Limited != nil && *f.Limited < len(b.Cols)
 	if f.off || b.Len() == 0 {
 		return b, nil
 	}

@@ -122,7 +122,7 @@ func (r *execution) newWindow(st *dag.Stage, at int, s *dag.Window) op.Operator 
 	for _, e := range dag.Conjuncts(f.Cond.Expr) {
 		if column, most := upperLimitOf(e); column != nil {
 			return operators.KeepFirstRows(w, operators.FirstRowsSpec{
-				By: s.Partition, Keys: s.Order, Most: most, Added: next.columnOf(column),
+				By: s.Partition, Keys: s.Order, Most: most, Limited: new(next.columnOf(column)),
 			})
 		}
 	}
