@@ -1,6 +1,9 @@
 package both
 
 import (
+	"math"
+	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/rainsql/rainsql/planner/optimize"
@@ -30,6 +33,28 @@ var knowns = []*Known{
 			here, there, ok := strings.Cut(values, "\nDuckDB:")
 			return ok && d.Kind == "value" && strings.Contains(d.Detail, "-nan") &&
 				strings.TrimSpace(here) == strings.TrimSpace(there)
+		},
+	},
+	{
+		Name:   "the digits of a FLOAT32 as a string",
+		Reason: "rainsql prints the shortest text that identifies the value, but DuckDB sometimes prints more digits",
+		is: func(_ *gen.Query, d *Difference, _, _ Answer) bool {
+			return differsOnlyIn(d, func(here, there string) bool {
+				x, errHere := strconv.ParseFloat(strings.Trim(here, `"`), 32)
+				y, errThere := strconv.ParseFloat(strings.Trim(there, `"`), 32)
+				return here[0] == '"' && errHere == nil && errThere == nil && x == y && len(here) < len(there)
+			})
+		},
+	},
+	{
+		Name:   "the quotient of a DECIMAL is rounded once",
+		Reason: "rainsql divides the exact values, even after a cast to FLOAT, but DuckDB rounds the operands first",
+		is: func(q *gen.Query, d *Difference, _, _ Answer) bool {
+			return strings.Contains(q.SQL(), " AS DOUBLE) / ") && differsOnlyIn(d, func(here, there string) bool {
+				x, errHere := strconv.ParseFloat(here, 64)
+				y, errThere := strconv.ParseFloat(there, 64)
+				return errHere == nil && errThere == nil && math.Nextafter(x, y) == y
+			})
 		},
 	},
 	{
@@ -127,6 +152,17 @@ var knowns = []*Known{
 			return false
 		},
 	},
+}
+
+// differsOnlyIn reports whether d is a difference in values, and the function accepts every pair of
+// values that differ.
+func differsOnlyIn(d *Difference, accepts func(here, there string) bool) bool {
+	_, values, _ := strings.Cut(d.Detail, "rainsql:")
+	here, there, ok := strings.Cut(values, "\nDuckDB:")
+	cells := func(row string) []string { return strings.Split(strings.TrimSpace(row), " | ") }
+	return ok && d.Kind == "value" && slices.EqualFunc(cells(here), cells(there), func(a, b string) bool {
+		return a == b || a != "" && accepts(a, b)
+	})
 }
 
 func known(q *gen.Query, d *Difference, rain, duck Answer) *Known {

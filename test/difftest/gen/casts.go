@@ -42,6 +42,9 @@ func (g *Gen) cast(s Shape, w want, depth int) *Expr {
 			if k == types.Interval {
 				out.SQL = "CASE WHEN coalesce(abs(TRY_CAST({0} AS DOUBLE)), 0) < 9223372036 THEN " + out.SQL + " END"
 			}
+			if t.IsTemporal() { // only DuckDB accepts fields without leading zeros
+				out.SQL = "CASE WHEN regexp_matches({0}, '[0-9]{4}-[0-9][0-9]-[0-9][0-9]') THEN " + out.SQL + " END"
+			}
 			if k == types.Bool { // DuckDB rejects whitespace around booleans
 				out.SQL = "TRY_CAST(trim({0}) AS BOOLEAN)"
 			}

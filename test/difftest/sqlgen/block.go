@@ -2,9 +2,12 @@ package sqlgen
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
+
+var aggregateCall = regexp.MustCompile(`\b(count|sum|min|max|bool_or|bool_and|string_agg)\(`)
 
 // block generates a SELECT or VALUES with columns of the given kinds. The order argument holds the
 // final ORDER BY keys. If it is empty, there is no ORDER BY.
@@ -26,8 +29,9 @@ func (g *generator) block(kinds []byte, outer *frame, order string) (text string
 	for _, k := range kinds {
 		cols = append(cols, column{g.id("c"), k})
 	}
-	switch g.n(4) {
-	case 2, 3:
+	// In a correlated subquery, DuckDB loses the row of an aggregate without input rows if that row
+	// is aggregated again.
+	if g.n(4) >= 2 && (outer == nil || !aggregateCall.MatchString(from)) {
 		return g.grouped(f, cols, from+where, order), cols
 	}
 	var items []string

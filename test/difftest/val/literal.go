@@ -24,7 +24,7 @@ func SQLType(t types.Type) string {
 	case types.Int64:
 		return "BIGINT"
 	case types.Float32:
-		return "FLOAT"
+		return "REAL" // FLOAT has 64 bits in rainsql, which also runs this SQL
 	case types.Float64:
 		return "DOUBLE"
 	case types.String:
