@@ -24,7 +24,15 @@ const breaks = "DuckDB breaks"
 // generated; these are the ones that cannot be.
 func Knowns() []*Known { return knowns }
 
+// optimizerBug is recognized by running the query again, not by its text.
+var optimizerBug = &Known{
+	Name:   "DuckDB's optimizer changes the result",
+	Reason: "with its optimizer disabled, DuckDB returns the same rows as rainsql",
+	is:     func(*gen.Query, *Difference, Answer, Answer) bool { return false },
+}
+
 var knowns = []*Known{
+	optimizerBug,
 	{
 		Name:   "the sign of NaN",
 		Reason: "DuckDB prints a negated NaN as -nan, but rainsql has only one NaN",
@@ -63,6 +71,7 @@ var knowns = []*Known{
 		is: func(q *gen.Query, d *Difference, _, _ Answer) bool {
 			if d.Kind == "duckdb refuses" &&
 				(strings.Contains(d.Detail, "Cannot mix values of type") ||
+					strings.Contains(d.Detail, "Cannot compare values of type") ||
 					strings.Contains(d.Detail, "Cannot concatenate lists of types") ||
 					strings.Contains(d.Detail, "No matching aggregate function")) &&
 				strings.Contains(q.SQL(), "CAST(NULL AS") {

@@ -151,10 +151,26 @@ func (w *World) Check(q *gen.Query, setups []Setup) Outcome {
 			return Outcome{Skip: true, Diff: &Difference{"skipped", rain.Err.Error() + "\n" + duck.Err.Error()}}
 		}
 		if d != nil {
-			return Outcome{Diff: d, Setup: s, Known: known(q, d, rain, duck)}
+			k := known(q, d, rain, duck)
+			if k == nil && w.agreesWithoutOptimizer(q, s, rain) {
+				k = optimizerBug
+			}
+			return Outcome{Diff: d, Setup: s, Known: k}
 		}
 	}
 	return Outcome{Rows: len(duck.Rows), Error: duck.Err != nil, Dialect: dialect}
+}
+
+// agreesWithoutOptimizer reports whether DuckDB returns the same rows as rainsql once its optimizer
+// is disabled.
+func (w *World) agreesWithoutOptimizer(q *gen.Query, s Setup, rain Answer) bool {
+	if rain.Err != nil || w.duck.Exec("PRAGMA disable_optimizer") != nil {
+		return false
+	}
+	shape := q.Main.Shape()
+	duck := w.duck.Query(q.SQL(), shape.Order != gen.NoOrder)
+	d, skip := Compare(shape, rain, duck, s.Notation != RQL)
+	return w.duck.Exec("PRAGMA enable_optimizer") == nil && d == nil && !skip
 }
 
 // Shrink minimizes a failing query and its tables. It runs at most the given number of queries.

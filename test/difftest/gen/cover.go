@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -185,9 +186,18 @@ var never = []string{
 	"isoyear(INTERVAL -> INT)", "week(INTERVAL -> INT)", "yearweek(INTERVAL -> INT)",
 }
 
+// notGenerated matches the signatures that the generator does not produce. They are tested only
+// with fixed examples, in logictest and in the function table. Any other signature that a long run
+// does not reach is an error.
+var notGenerated = regexp.MustCompile(strings.Join([]string{
+	`JSON`, `lambda`, `DATETIME`, // the generator has no values of these types
+	`^(sum|avg|median|quantile_cont)\(INTERVAL`, `^(ceil|floor|trunc)\(\w+, INT`, `^struct_extract\(LIST`,
+	`^(&|format_bytes|message_kind|pg_sleep|proc_time|regexp_groups|typeof|url_decode|url_encode)\(`,
+}, "|"))
+
 // signature returns the coverage gaps of one function signature.
 func (c *Cover) signature(name, sig string) (holes []string) {
-	if slices.Contains(never, name+"("+sig+")") {
+	if slices.Contains(never, name+"("+sig+")") || notGenerated.MatchString(name+"("+sig+")") {
 		return nil
 	}
 	left, _, _ := strings.Cut(sig, "->")
