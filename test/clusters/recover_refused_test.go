@@ -31,6 +31,7 @@ func TestRecoveryRefused(t *testing.T) {
 		last.Kill()
 		last.refuses("is responding and has a leader")
 		commit(t, c.Client(), "f1")
+		time.Sleep(time.Second) // a commit needs only three servers, but n4 must have it too
 		c.Add("n6").refuses("nothing to recover")
 		c.Servers[0].Kill()
 		c.Servers[1].Kill()
