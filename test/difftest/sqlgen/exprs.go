@@ -158,6 +158,9 @@ func (g *generator) scalar(f *frame, kind byte) string {
 		return "(" + body + " LIMIT 1)"
 	}
 	from, in := g.from(f)
+	for aggregateCall.MatchString(from) { // DuckDB may lose its row; see block
+		from, in = g.from(f)
+	}
 	text := "(SELECT " + g.aggregate(in, kind) + from
 	if !g.chance(4) {
 		text += " WHERE " + g.condition(in, 1)
