@@ -1,151 +1,32 @@
-"""Connections, and the results of their queries."""
+"""Connections, which run queries in a session."""
 
 from __future__ import annotations
 
-import io
-import os
-import re
-import subprocess
+import functools
 import sys
-import tempfile
-import threading
 import weakref
-from collections.abc import Iterator, Mapping
-from pathlib import Path
-from types import TracebackType
-from typing import TYPE_CHECKING, Any, cast
+from collections.abc import Iterable, Mapping
+from typing import TYPE_CHECKING
 
 import pyarrow as pa
-import pyarrow.ipc
 
-from rainsql._program import program
+from rainsql import _syntax, _tables
+from rainsql._errors import Error
+from rainsql._lexer import quote_name
+from rainsql._parameters import BoundScript, Parameters, merge_inserts
+from rainsql._process import Process
+from rainsql._result import ColumnDescription, Result, Row
+from rainsql._session import Replay, Session
 
 if TYPE_CHECKING:
     import pandas
     import polars
 
-NAME = re.compile(r"[^\W\d]\w*")
-
-
-class Error(Exception):
-    """A query failed. The message is rainsql's error, including the line and column."""
-
-
-class Result:
-    """The rows of a query.
-
-    The query runs as its rows are read. If the result is a stream or is larger than memory, iterate over its batches.
-    To cancel the query, call `close` or leave the with statement. The other methods read all rows and cache them.
-    """
-
-    def __init__(self, process: subprocess.Popen[bytes], folder: tempfile.TemporaryDirectory[str]) -> None:
-        """Take over a process that writes Arrow to its standard output."""
-        assert process.stdout is not None and process.stderr is not None
-        self._process, self._folder = process, folder
-        self._said = b""
-        self._listener = threading.Thread(target=self._listen, daemon=True)
-        self._listener.start()
-        self._table: pa.Table | None = None
-        self._end = weakref.finalize(self, _end, process, folder)
-        try:
-            self._reader: Any = pa.ipc.open_stream(cast("io.IOBase", process.stdout))
-        except (pa.ArrowInvalid, OSError):  # there are no rows, or an error
-            self._reader = None
-            self._finish()
-
-    def _listen(self) -> None:
-        assert self._process.stderr is not None
-        self._said = self._process.stderr.read()
-
-    def _finish(self) -> None:
-        """Wait for the end of the query, and raise its error or show its notices."""
-        code = self._process.wait()
-        self._listener.join()
-        said = self._said.decode(errors="replace").replace(self._folder.name + os.sep, "").strip()
-        self._end()
-        if code != 0:
-            raise Error(said or f"rainsql exited with status {code}")
-        if said:
-            print(said, file=sys.stderr)
-
-    @property
-    def schema(self) -> pa.Schema:
-        """The names and types of the columns."""
-        if self._table is not None:
-            return self._table.schema
-        return self._reader.schema if self._reader is not None else pa.schema([])
-
-    def __iter__(self) -> Iterator[pa.RecordBatch]:
-        """Yield batches of rows as they arrive."""
-        if self._table is not None:
-            yield from self._table.to_batches()
-            return
-        if self._reader is None:
-            return
-        reader, self._reader = self._reader, None
-        try:
-            yield from reader
-        except (pa.ArrowInvalid, OSError):  # the stream is cut off if the query fails
-            self._finish()
-            raise
-        self._finish()
-
-    def arrow(self) -> pa.Table:
-        """Return all rows as an Arrow table."""
-        if self._table is None:
-            schema = self.schema
-            self._table = pa.Table.from_batches(list(self), schema)
-        return self._table
-
-    def df(self) -> pandas.DataFrame:
-        """Return all rows as a pandas DataFrame."""
-        return self.arrow().to_pandas()
-
-    def pl(self) -> polars.DataFrame:
-        """Return all rows as a Polars DataFrame."""
-        import polars
-
-        frame = polars.from_arrow(self.arrow())
-        assert isinstance(frame, polars.DataFrame)
-        return frame
-
-    def fetchall(self) -> list[tuple[Any, ...]]:
-        """Return all rows as tuples."""
-        columns = [column.to_pylist() for column in self.arrow().columns]
-        return list(zip(*columns, strict=True))
-
-    def close(self) -> None:
-        """Cancel the query if it is still running."""
-        self._reader = None
-        self._end()
-
-    def __enter__(self) -> Result:
-        """Return the result, which is closed when the with statement ends."""
-        return self
-
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
-        """End the query."""
-        self.close()
-
-    def __repr__(self) -> str:
-        """Show the first rows."""
-        return str(self.arrow().slice(0, 20).to_pandas()) if self.schema.names else "no rows"
-
-    def _repr_html_(self) -> str:
-        return str(self.arrow().slice(0, 20).to_pandas().to_html()) if self.schema.names else "no rows"
-
-
-def _end(process: subprocess.Popen[bytes], folder: tempfile.TemporaryDirectory[str]) -> None:
-    if process.poll() is None:
-        process.kill()
-        process.wait()
-    folder.cleanup()
+_MAX_RETRIES = 100  # each retry removes the cast from one parameter
 
 
 class Connection:
-    """A connection that runs queries either locally or on a cluster."""
+    """A session that runs queries either locally or on a cluster."""
 
     def __init__(
         self,
@@ -164,67 +45,178 @@ class Connection:
                 self._flags += [flag, str(value)]
         for name, value in (settings or {}).items():
             self._flags += ["--set", f"{name}={value}"]
-        self._token = token
+        self._env = {} if token is None else {"RAINSQL_TOKEN": token}  # arguments are visible to other users
+        self._session: Session | None = Session()
+        self._results: weakref.WeakSet[Result] = weakref.WeakSet()
+        self._executed: Result | None = None
 
-    def sql(self, query: str, params: Mapping[str, object] | None = None, **tables: object) -> Result:
+    def sql(self, query: str, params: Parameters | None = None, **tables: object) -> Result:
         """Run a query in RQL or SQL.
 
-        `params` sets the $name parameters. Pass DataFrames and Arrow tables as keywords, or use their variable names.
+        `params` is a list for ? and $1, or a dict for $name. Pass in-memory tables as keywords, or use their variable
+        names in the query.
         """
-        return self._run(query, params or {}, tables, _variables(1))
+        return self._run(query, params, tables, caller_variables())
+
+    def execute(self, query: str, parameters: Parameters | None = None) -> Connection:
+        """Run a query to its end, unless it is continuous, and return the connection for fetching the rows."""
+        return self._execute(query, parameters, caller_variables())
+
+    def executemany(self, query: str, parameters: Iterable[Parameters]) -> Connection:
+        """Run a query once for each set of parameters."""
+        self._discard_executed()
+        variables, rows = caller_variables(), list(parameters)
+        if merged := merge_inserts(query, rows):
+            return self._execute(merged, None, variables)
+        for row in rows:
+            self._execute(query, row, variables)
+        return self
+
+    def register(self, name: str, table: object) -> Connection:
+        """Make a DataFrame, a result or an Arrow stream available as a table in later queries."""
+        session = self._open_session()
+        self._check_local([name])
+        session.register(name, table if _tables.is_repeatable(table) else _tables.to_arrow(name, table))
+        return self
+
+    def unregister(self, name: str) -> Connection:
+        """Remove a table that `register` added."""
+        self._open_session().unregister(name)
+        return self
+
+    @property
+    def description(self) -> list[ColumnDescription] | None:
+        """The columns of the last `execute`. See `Result.description`."""
+        return self._executed.description if self._executed else None
+
+    def fetchone(self) -> Row | None:
+        """Return the next row of the last `execute`, or None after the last row."""
+        return self._result().fetchone()
+
+    def fetchmany(self, size: int = 1) -> list[Row]:
+        """Return the next `size` rows of the last `execute`."""
+        return self._result().fetchmany(size)
+
+    def fetchall(self) -> list[Row]:
+        """Return the remaining rows of the last `execute`."""
+        return self._result().fetchmany(sys.maxsize)
+
+    def arrow(self) -> pa.Table:
+        """Return all rows of the last `execute` as an Arrow table."""
+        return self._result().arrow()
+
+    def df(self, *, date_as_object: bool = False) -> pandas.DataFrame:
+        """Return all rows of the last `execute` as a pandas DataFrame."""
+        return self._result().df(date_as_object=date_as_object)
+
+    def pl(self) -> polars.DataFrame:
+        """Return all rows of the last `execute` as a Polars DataFrame."""
+        return self._result().pl()
+
+    def close(self) -> None:
+        """Cancel the connection's running queries and discard its session."""
+        for result in list(self._results):
+            result.close()
+        self._session = self._executed = None
+
+    def __enter__(self) -> Connection:
+        """Return the connection, which is closed when the with statement ends."""
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        """Close the connection."""
+        self.close()
+
+    def _open_session(self) -> Session:
+        if self._session is None:
+            raise Error("the connection is closed")
+        return self._session
+
+    def _check_local(self, tables: Iterable[str]) -> None:
+        if self._cluster and (names := ", ".join(tables)):
+            raise Error(f"{names}: a cluster cannot read in-memory tables; upload them as files first")
+
+    def _result(self) -> Result:
+        self._open_session()
+        if self._executed is None:
+            raise Error("there is no result to fetch; call execute first")
+        return self._executed
+
+    def _discard_executed(self) -> None:
+        self._open_session()
+        if self._executed is not None:
+            self._executed.close()
+            self._executed = None
+
+    def _execute(self, query: str, parameters: Parameters | None, variables: Mapping[str, object]) -> Connection:
+        self._discard_executed()
+        result = self._run(query, parameters, {}, variables)
+        if not result.continuous:
+            result.arrow()  # raises any error now, and unlocks the store
+        self._executed = result
+        return self
 
     def _run(
-        self, query: str, params: Mapping[str, object], tables: Mapping[str, object], variables: Mapping[str, object]
+        self,
+        query: str,
+        parameters: Parameters | None,
+        tables: Mapping[str, object],
+        variables: Mapping[str, object],
+        *,
+        isolate_scripts: bool = False,
     ) -> Result:
-        found = dict(tables)
-        if self._cluster and found:
-            raise Error(f"{', '.join(found)}: a cluster cannot read in-memory tables; upload them as files first")
-        if not self._cluster:
-            for name in set(NAME.findall(query)) - set(found):
-                if _is_table(variables.get(name)):
-                    found[name] = variables[name]
-        folder = tempfile.TemporaryDirectory(prefix="rainsql-")
-        names = Path(folder.name) / "tables"
-        script = Path(folder.name) / "query"
-        with names.open("w", encoding="utf-8") as lets:
-            for i, (name, value) in enumerate(found.items()):
-                path = Path(folder.name) / f"{i}.arrow"
-                _write(value, path)
-                lets.write(f"LET \"{name}\" = (FROM '{path.as_posix()}');\n")
-        script.write_text(query, encoding="utf-8")
-        scripts = ["-f", str(names)] if found else []
-        flags = [f"--param={name}={value}" for name, value in params.items()]
-        command = [program(), *self._flags, *flags, "--format", "arrow", *scripts, "-f", str(script)]
-        env = dict(os.environ)
-        if self._token is not None:  # arguments are visible to other users
-            env["RAINSQL_TOKEN"] = self._token
-        process = subprocess.Popen(
-            command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=env
-        )
-        return Result(process, folder)
+        """Start a script. With `isolate_scripts`, it changes the session only if it contains no queries."""
+        session = self._open_session()
+        self._check_local(tables)
+        script = BoundScript(query, parameters)
+        names = {token.name for statement in script.statements for token in statement}
+        candidates = {name: variables[name] for name in names if name in variables and not self._cluster}
+        replay = Replay(session, script, tables, functools.partial(self._find_variables, candidates))
+        process = self._start(script, replay)
+        if not isolate_scripts or all(map(_syntax.target, script.statements)):
+            replay.commit()
+        result = Result(process, script.column_name, continuous=replay.continuous)
+        self._results.add(result)
+        return result
 
+    def _start(self, script: BoundScript, replay: Replay) -> Process:
+        # A retry is safe only if no earlier statement can have written anything.
+        may_retry = not any(map(_syntax.may_write, script.statements[:-1]))
+        first_error, retries = None, _MAX_RETRIES if may_retry else 0
+        while True:
+            try:
+                return Process([*self._flags, *script.flags], self._env, script.render(), replay.prelude, replay)
+            except Error as error:
+                first_error = first_error or str(error)
+                if not (retries and script.relax(str(error))):
+                    raise Error(first_error) from None
+                retries -= 1
 
-def _variables(depth: int) -> dict[str, object]:
-    """Return the variables of the frame that is `depth` levels above the caller."""
-    frame = sys._getframe(depth + 1)
-    return {**frame.f_globals, **frame.f_locals}
+    def _find_variables(self, variables: Mapping[str, object], name: str) -> dict[str, object]:
+        """Return the variables that a table name refers to.
 
+        Only a plain frame hides a stored table or a file, so `t = sql("FROM t")` does not change what t means.
+        """
+        matches = [name] if _tables.is_table(variables.get(name)) else variables
+        found = {key: variables[key] for key in matches if key.lower() == name.lower()}
+        return {
+            key: value
+            for key, value in found.items()
+            if _tables.is_plain_frame(value) or (_tables.is_table(value) and not self._has_table(name))
+        }
 
-def _is_table(value: object) -> bool:
-    if isinstance(value, pa.Table | pa.RecordBatch):
+    def _has_table(self, name: str) -> bool:
+        try:
+            Process(self._flags, self._env, f"DESCRIBE {quote_name(name)}").cancel()
+        except Error:
+            return False
         return True
-    kind = type(value)  # check the name to avoid importing either package
-    return kind.__name__ == "DataFrame" and kind.__module__.split(".")[0] in ("pandas", "polars")
 
 
-def _write(value: Any, path: Path) -> None:  # noqa: ANN401 - a pyarrow, pandas or Polars table
-    """Write a table as an Arrow file."""
-    if isinstance(value, pa.RecordBatch):
-        value = pa.Table.from_batches([value])
-    elif not isinstance(value, pa.Table):
-        value = value.to_arrow() if hasattr(value, "to_arrow") else pa.Table.from_pandas(value, preserve_index=False)
-    with pa.ipc.new_file(str(path), value.schema) as writer:
-        writer.write_table(value)
+def caller_variables() -> dict[str, object]:
+    """Return the variables of the code that called the current function."""
+    frame = sys._getframe(2)
+    return {**frame.f_globals, **frame.f_locals}
 
 
 def connect(
@@ -241,8 +233,3 @@ def connect(
     cluster, `data` is the directory of the local file store, and `settings` takes the same settings as SET.
     """
     return Connection(address, certs=certs, token=token, data=data, settings=settings)
-
-
-def sql(query: str, params: Mapping[str, object] | None = None, **tables: object) -> Result:
-    """Run a query on local files. See `Connection.sql`."""
-    return Connection()._run(query, params or {}, tables, _variables(1))
