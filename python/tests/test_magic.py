@@ -40,3 +40,18 @@ def test_named_result(shell: InteractiveShell) -> None:
 def test_errors(shell: InteractiveShell) -> None:
     failed = shell.run_cell("%rainsql SELECT m FROM nothing")
     assert isinstance(failed.error_in_exec, rainsql.Error)
+
+
+def test_variables_are_parameters(shell: InteractiveShell) -> None:
+    shell.user_ns.update(least=2, word="1; SELECT 2", nothing=None)
+    for magic in ("%rainsql ", "%%rainsql\n"):
+        cell = shell.run_cell(magic + "SELECT $least, $word, $nothing, '$least'")
+        assert cell.result.fetchall() == [(2, "1; SELECT 2", None, "$least")]
+    assert shell.run_cell("%rainsql SELECT {least + 1}, $least").result.fetchall() == [(3, 2)]
+    assert "no value for parameter $missing" in str(shell.run_cell("%rainsql SELECT $missing").error_in_exec)
+
+
+def test_cells_share_a_session(shell: InteractiveShell) -> None:
+    shell.run_cell("%%rainsql\nCREATE TEMP VIEW seven AS SELECT 7").raise_error()
+    assert shell.run_cell("%rainsql FROM seven").result.fetchall() == [(7,)]
+    shell.run_cell("%rainsql DROP VIEW seven").raise_error()
