@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import datetime as dt
+from decimal import Decimal
 from pathlib import Path
 
 import polars as pl
@@ -69,13 +70,13 @@ def test_pandas_types(con: Connection) -> None:
     frame = con.sql("""
         SELECT value, t.* FROM range(2) LEFT JOIN (
             SELECT 9007199254740993, 1::INT32, true, 1.1, DATE '2026-01-02', INTERVAL '1 month 2 days'
-        ) t(a, b, c, d, e, f) ON value = 0 ORDER BY value""").df()
-    types = ["int64", "Int64", "Int32", "boolean", "float64", "datetime64[us]", "timedelta64[us]"]
+        ) t(a, b, c, d, e, f) ON value = 0 ORDER BY value""").df(date_as_object=False)
+    types = ["int64", "Int64", "Int32", "boolean", "object", "datetime64[us]", "timedelta64[us]"]
     assert list(map(str, frame.dtypes)) == types
-    first = [0, 9007199254740993, 1, True, 1.1, dt.datetime(2026, 1, 2), dt.timedelta(days=32)]
+    first = [0, 9007199254740993, 1, True, Decimal("1.1"), dt.datetime(2026, 1, 2), dt.timedelta(days=32)]
     assert [frame[name][0] for name in frame] == first
     assert frame.iloc[1].isna().sum() == 6
-    assert con.sql("SELECT DATE '2026-01-02' AS d").df(date_as_object=True)["d"][0] == dt.date(2026, 1, 2)
+    assert con.sql("SELECT DATE '2026-01-02' AS d").df()["d"][0] == dt.date(2026, 1, 2)
     assert con.sql("SELECT 1 AS a, 2 AS b LIMIT 0").df().shape == (0, 2)
 
 

@@ -105,7 +105,7 @@ class Connection:
         """Return all rows of the last `execute` as an Arrow table."""
         return self._result().arrow()
 
-    def df(self, *, date_as_object: bool = False) -> pandas.DataFrame:
+    def df(self, *, date_as_object: bool = True) -> pandas.DataFrame:
         """Return all rows of the last `execute` as a pandas DataFrame."""
         return self._result().df(date_as_object=date_as_object)
 

@@ -1,4 +1,4 @@
-"""Converts Arrow tables to pandas and Polars DataFrames, with the column types that DuckDB returns."""
+"""Converts Arrow tables to pandas and Polars DataFrames."""
 
 from __future__ import annotations
 
@@ -30,9 +30,6 @@ def _series(column: pa.ChunkedArray[Any], date_as_object: bool) -> pandas.Series
     if column.null_count and pa.types.is_integer(kind):
         name = f"{'Int' if pa.types.is_signed_integer(kind) else 'UInt'}{kind.bit_width}"
         return column.to_pandas(types_mapper=lambda _: pandas.api.types.pandas_dtype(name))
-    if pa.types.is_decimal(kind):
-        # Arrow's direct cast does not always return the nearest float.
-        return column.cast(pa.string()).cast(pa.float64()).to_pandas()
     if pa.types.is_date(kind) and not date_as_object:
         return column.cast(pa.timestamp("us")).to_pandas()
     if pa.types.is_interval(kind):

@@ -119,8 +119,8 @@ class Result:
         rows: Any = pa.RecordBatchReader.from_batches(self._schema, iter(self)) if self._continuous else self.arrow()
         return rows.__arrow_c_stream__(requested_schema)
 
-    def df(self, *, date_as_object: bool = False) -> pandas.DataFrame:
-        """Return all rows as a pandas DataFrame. With `date_as_object`, dates are `datetime.date` objects."""
+    def df(self, *, date_as_object: bool = True) -> pandas.DataFrame:
+        """Return all rows as a pandas DataFrame. If `date_as_object` is false, dates are `datetime64`."""
         return _frames.to_pandas(self.arrow(), date_as_object=date_as_object)
 
     def pl(self) -> polars.DataFrame:
