@@ -61,9 +61,23 @@ func (s *server) ingest(
 	if err := file.Commit(ctx); err != nil {
 		return 0, err
 	}
-	rows, err = s.update(c, stream, into+" SELECT * FROM '"+name+"'")
-	return rows, errors.Join(err, session.RemoveStored(context.WithoutCancel(ctx), name))
+	defer func() { err = errors.Join(err, session.RemoveStored(context.WithoutCancel(ctx), name)) }()
+	query := " SELECT * FROM '" + name + "'"
+	if strings.HasPrefix(into, "INSERT") { // match the columns by name
+		columns, err := session.Schema(ctx, query)
+		if err != nil {
+			return 0, err
+		}
+		names := columns.Names()
+		for i := range names {
+			names[i] = quoteName(names[i])
+		}
+		into += " (" + strings.Join(names, ", ") + ")"
+	}
+	return s.update(c, stream, into+query)
 }
+
+func quoteName(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
 
 // beginInsert returns the part of the CREATE TABLE or INSERT statement that precedes the source
 // query.
@@ -73,7 +87,7 @@ func beginInsert(ctx context.Context, session *engine.Session, q messages.Ingest
 		return "", err
 	}
 	exists := slices.ContainsFunc(tables, func(t pgcatalog.UserTable) bool { return t.Name == q.Table })
-	name := `"` + strings.ReplaceAll(q.Table, `"`, `""`) + `"`
+	name := quoteName(q.Table)
 	switch {
 	case !exists && q.Definition.IfNotExist == messages.FailIfMissing:
 		return "", status.Errorf(codes.NotFound, "table %s does not exist", name)

@@ -129,7 +129,7 @@ func (c command) tables() (listing, error) {
 			if t.Definition != "" || t.Materialized {
 				typ = viewType
 			}
-			if !matches(q.NamePattern, t.Name) || len(q.Types) > 0 && !slices.Contains(q.Types, typ) {
+			if !matches(q.NamePattern, t.Name) || !hasType(q.Types, typ) {
 				continue
 			}
 			appendTexts(b, catalogName, schemaName, t.Name, typ)
@@ -148,9 +148,16 @@ func appendTexts(b *array.RecordBuilder, row ...string) {
 	}
 }
 
+// hasType reports whether a filter on table types selects typ. Many clients ask for TABLE without
+// reading the list of types first.
+func hasType(filter []string, typ string) bool {
+	return len(filter) == 0 || slices.Contains(filter, typ) || typ == tableType && slices.Contains(filter, "TABLE")
+}
+
 func isCatalog(name *string) bool { return name == nil || *name == catalogName || *name == "" }
 
-// matches reports whether name matches a LIKE pattern. A nil or empty pattern matches everything.
+// matches reports whether name matches a LIKE pattern, in which a backslash escapes the next
+// character. A nil or empty pattern matches everything.
 func matches(pattern *string, name string) bool {
 	if pattern == nil || *pattern == "" {
 		return true
@@ -166,6 +173,9 @@ func matchesRunes(pattern, name []rune) bool {
 		case p < len(pattern) && pattern[p] == '%':
 			resumeAt, from = p+1, n
 			p++
+		case p+1 < len(pattern) && pattern[p] == '\\' && pattern[p+1] == name[n]:
+			p += 2
+			n++
 		case p < len(pattern) && (pattern[p] == '_' || pattern[p] == name[n]):
 			p++
 			n++

@@ -23,6 +23,18 @@ type template struct {
 type placeholder struct {
 	index int    // index of the parameter value
 	name  string // "" if unnamed
+	// afterBy is set if BY precedes the placeholder. An integer could then be read as the position
+	// of a column.
+	afterBy bool
+}
+
+// text returns the text that replaces the placeholder.
+func (p placeholder) text(literals []string) string {
+	text := literals[p.index]
+	if _, err := strconv.ParseInt(text, 10, 64); p.afterBy && err == nil {
+		return "CAST(" + text + " AS BIGINT)"
+	}
+	return text
 }
 
 // maxParameterNumber is the largest n allowed in $n.
@@ -39,16 +51,17 @@ const maxBoundBytes = 4 * maxRequestBytes
 func parseTemplate(text string) (template, error) {
 	var t template
 	named := map[string]int{}
-	from := 0
+	from, afterBy := 0, false
 	for token := range session.Tokens(text) {
 		at := token.Pos.Offset
+		afterBy = afterBy || lex.WordOf(token) == "BY"
 		if token.Type != lex.Param || text[at] != '?' && text[at] != '$' {
 			continue
 		}
 		if len(t.placeholders) == maxPlaceholders {
 			return t, invalid("a statement can have at most %d placeholders", maxPlaceholders)
 		}
-		p := placeholder{index: t.values}
+		p := placeholder{index: t.values, afterBy: afterBy}
 		end := at + 1
 		if text[at] == '$' {
 			for end < len(text) && (text[end] == '_' || text[end]|0x20 >= 'a' && text[end]|0x20 <= 'z' ||
@@ -83,7 +96,7 @@ func (t template) boundSize(literals []string) (n int64) {
 		n += int64(len(part))
 	}
 	for _, p := range t.placeholders {
-		n += int64(len(literals[p.index]))
+		n += int64(len(p.text(literals)))
 	}
 	return n
 }
@@ -93,7 +106,7 @@ func (t template) withLiterals(literals []string) string {
 	var b strings.Builder
 	for i, p := range t.placeholders {
 		b.WriteString(t.parts[i])
-		b.WriteString(literals[p.index])
+		b.WriteString(p.text(literals))
 	}
 	b.WriteString(t.parts[len(t.placeholders)])
 	return b.String()
@@ -141,7 +154,9 @@ func literal(a arrow.Array, row int) (string, error) {
 			return text, nil
 		}
 		return cast("INT") // use a cast, because two adjacent minus signs would start a comment
-	case *array.Float32, *array.Float64, *array.Float16:
+	case *array.Float32:
+		return cast("FLOAT32")
+	case *array.Float64, *array.Float16:
 		return cast("DOUBLE")
 	case *array.String:
 		return quote(a.Value(row)), nil

@@ -188,6 +188,9 @@ func TestPreparedStatements(t *testing.T) {
 		{"FROM a FILTER n = ?", []arrow.Field{number}, `[{"1": 2}]`, "n int64, s utf8\n2,y"},
 		{"SELECT 5 -? AS x, $2 || '?' AS y", []arrow.Field{number, text}, `[{"1": -3, "2": "it's"}]`,
 			"x int64, y utf8\n8,it's?"},
+		{"SELECT n FROM a ORDER BY ?, n DESC LIMIT $1", []arrow.Field{number}, `[{"1": 1}]`, "n int64\n2"},
+		{"SELECT 1.1::FLOAT32 = ? AS same", []arrow.Field{{Name: "1", Type: arrow.PrimitiveTypes.Float32}},
+			`[{"1": 1.1}]`, "same bool\ntrue"},
 		{"FROM a LIMIT ?", []arrow.Field{number}, `[{"1": 1}]`, "n int64, s utf8\n1,x"},
 		{"FROM a FILTER n = $least OR s = $name", []arrow.Field{
 			{Name: "name", Type: arrow.BinaryTypes.String}, {Name: "least", Type: arrow.PrimitiveTypes.Int32},
@@ -205,7 +208,7 @@ func TestPreparedStatements(t *testing.T) {
 			t.Fatal(tt.text, err)
 		}
 		if p.DatasetSchema().NumFields() == 0 {
-			t.Errorf("%s: the columns are not told", tt.text)
+			t.Errorf("%s: the result columns are missing", tt.text)
 		}
 		if tt.fields != nil {
 			bind(p, tt.fields, tt.rows)
@@ -297,6 +300,26 @@ func TestIngest(t *testing.T) {
 	}
 }
 
+func TestIngestMatchesColumnsByName(t *testing.T) {
+	c := serve(t)
+	if _, err := c.ExecuteUpdate(t.Context(), "CREATE TABLE t (low BIGINT, high BIGINT)"); err != nil {
+		t.Fatal(err)
+	}
+	number := arrow.PrimitiveTypes.Int64
+	schema := arrow.NewSchema([]arrow.Field{{Name: "high", Type: number}, {Name: "low", Type: number}}, nil)
+	rows := array.NewJSONReader(strings.NewReader(`{"high": 9, "low": 1}`), schema)
+	defer rows.Release()
+	options := &client.TableDefinitionOptions{IfExists: client.TableDefinitionOptionsTableExistsOptionAppend}
+	if _, err := c.ExecuteIngest(t.Context(), rows,
+		&client.ExecuteIngestOpts{Table: "t", TableDefinitionOptions: options}); err != nil {
+		t.Fatal(err)
+	}
+	info, err := c.Execute(t.Context(), "FROM t")
+	if got := rowsOf(c, info, err); got != "low int64, high int64\n1,9" {
+		t.Error(got)
+	}
+}
+
 // Calls on one connection run concurrently and see each other's settings.
 func TestConcurrentQueries(t *testing.T) {
 	c := serve(t)
@@ -340,6 +363,11 @@ func TestListings(t *testing.T) {
 		{"views", func() (*flight.FlightInfo, error) {
 			return c.GetTables(ctx, &client.GetTablesOpts{TableTypes: []string{"VIEW"}})
 		}, "rainsql,public,v,VIEW"},
+		{"escaped pattern and common type name", func() (*flight.FlightInfo, error) {
+			return c.GetTables(ctx, &client.GetTablesOpts{
+				TableNameFilterPattern: new(`\a`), TableTypes: []string{"TABLE"},
+			})
+		}, "rainsql,public,a,BASE TABLE"},
 		{"keys", func() (*flight.FlightInfo, error) { return c.GetPrimaryKeys(ctx, client.TableRef{Table: "a"}) }, ""},
 		{"keys of others", func() (*flight.FlightInfo, error) {
 			return c.GetImportedKeys(ctx, client.TableRef{Table: "a"})
