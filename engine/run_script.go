@@ -136,6 +136,7 @@ func (s *Session) bindScript(
 	before := s.env
 	err = cat.bindStable(ctx, func() error {
 		s.env = before
+		s.env.SetDialect(s.settings["dialect"])
 		a = analyze.New(ctx, cat, &s.env, s.params, src)
 		a.Zoned, a.Typed, a.Postgres = func() bool { return s.timeZone() != "" }, s.typed, s.postgres != nil
 		a.Warn = func(message string) { cat.notices = append(cat.notices, message) }

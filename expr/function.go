@@ -57,6 +57,15 @@ func IsFunction(name string) bool {
 	return ok
 }
 
+// IsReplaceable reports whether name is a built-in function that CREATE FUNCTION may replace.
+func IsReplaceable(name string) bool {
+	e, ok := lookup(name)
+	if !ok {
+		e = aggEntries()[strings.ToLower(name)]
+	}
+	return e != nil && e.Replaceable
+}
+
 // IsAggregate reports whether name is an aggregate function.
 func IsAggregate(name string) bool { return aggEntries()[strings.ToLower(name)] != nil }
 

@@ -93,3 +93,13 @@ func ParseJSON(e Expr, try bool) (Expr, error) {
 	}
 	return NewCall("parse_json", e)
 }
+
+// NewAssignment converts e for storing in a column of type t. It is like NewCast, except that a
+// string is parsed if t is JSON. A string that is not valid JSON becomes a JSON string.
+func NewAssignment(e Expr, t types.Type) (Expr, error) {
+	cast, err := NewCast(e, t, false)
+	if err != nil || t.Kind != types.Json || e.Type().Kind != types.String {
+		return cast, err
+	}
+	return NewCase([]When{{If: MustCall("json_valid", e), Then: MustCall("parse_json", e)}}, cast)
+}

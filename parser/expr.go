@@ -11,8 +11,8 @@ import (
 )
 
 // parseExpr parses an expression by precedence climbing. From lowest to highest precedence, the
-// operators are: OR, AND, NOT, comparisons (which cannot be chained), ||, + -, * / // %, unary + -,
-// AT TIME ZONE, and finally ::, [] and the dot.
+// operators are: OR, AND, NOT, comparisons (which cannot be chained), ||, + -, * / // %, ^, unary +
+// -, AT TIME ZONE, and finally ::, [] and the dot.
 func parseExpr(l *lexer.PeekingLexer) (ast.Expr, error) {
 	c := &cursor{lex: l}
 	if !startsExpr(*c.peek()) && !c.callsFilter() {
@@ -29,6 +29,7 @@ const (
 	precConcat
 	precAdd
 	precMul
+	precPower
 	precUnary
 	precZone
 )
@@ -37,7 +38,8 @@ var binaryPrec = map[string]int{
 	"=": precCompare, "==": precCompare, "<>": precCompare, "!=": precCompare, "<": precCompare, "<=": precCompare,
 	">": precCompare, ">=": precCompare, "~": precCompare, "!~": precCompare,
 	"||": precConcat, "&": precConcat, "->": precUnary, "->>": precUnary, "+": precAdd, "-": precAdd, "*": precMul,
-	"/": precMul, "//": precMul, "%": precMul,
+	"/": precMul, "//": precMul, "%": precMul, "^": precPower,
+	"&&": precConcat, "@>": precConcat, "<@": precConcat,
 }
 
 // startsExpr reports whether t can start an expression.
@@ -339,6 +341,27 @@ func (c *cursor) unaryOperand(op string) ast.Expr {
 	return c.unary()
 }
 
+// subscript parses the rest of x[i] or x[from:to]. A slice is returned as a call of list_slice.
+func (c *cursor) subscript(start, open lexer.Position, x ast.Expr) ast.Expr {
+	one := &ast.NumberLit{Span: c.span(open), Text: "1"}
+	var from, to ast.Expr = one, &ast.Unary{Span: one.Span, Op: "-", X: one}
+	if !c.isOp(":") {
+		from = c.operand(precOr, "between [ and ]")
+	}
+	if !c.acceptOp(":") {
+		c.expectClose("]", "after the index", open)
+		return &ast.Index{Span: c.span(start), X: x, I: from}
+	}
+	if !c.isOp("]") {
+		to = c.operand(precOr, "after :")
+	}
+	c.expectClose("]", "after the slice", open)
+	at := c.span(start)
+	return &ast.Call{
+		Span: at, Name: ast.Name{Span: at, Text: "list_slice"}, Args: []ast.Expr{x, from, to}, Brackets: at,
+	}
+}
+
 // postfix parses the postfix operators .name, [i] and ::TYPE.
 func (c *cursor) postfix(start lexer.Position, x ast.Expr) ast.Expr {
 	for n := 0; ; n++ {
@@ -372,9 +395,7 @@ func (c *cursor) postfix(start lexer.Position, x ast.Expr) ast.Expr {
 					})
 				}
 			}
-			i := c.operand(precOr, "between [ and ]")
-			c.expectClose("]", "after the index", open)
-			x = &ast.Index{Span: c.span(start), X: x, I: i}
+			x = c.subscript(start, open, x)
 		case c.acceptOp("::"):
 			typ := c.typeName()
 			x = &ast.Cast{Span: c.span(start), X: x, Type: typ, Short: true}

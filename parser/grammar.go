@@ -136,6 +136,7 @@ var (
 	letRule       = bodyRule[ast.Let]()
 	functionRule  = bodyRule[ast.CreateFunction]()
 	srcRule       = bodyRule[ast.CreateSource]()
+	schemaRule    = bodyRule[ast.CreateSchema]()
 	jobRule       = bodyRule[ast.CreateJob]()
 	savepointRule = bodyRule[ast.CreateSavepoint]()
 	controlRule   = bodyRule[ast.Control]()

@@ -81,6 +81,7 @@ func parseSource(c *cursor) (*ast.Source, error) {
 				sourceHint(t)).expecting(expectedConstruct).needingQuotes(true),
 		})
 	}
+	c.skipDatabase()
 	start := c.lex.MakeCheckpoint()
 	s, err := sourceRule(c.lex)
 	if normalizeSource(s); err == nil {

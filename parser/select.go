@@ -234,7 +234,7 @@ func (c *cursor) selectItems(beforeVerbs bool) []*ast.Item {
 	var list []*ast.Item
 	for first := true; first || c.acceptOp(","); first = false {
 		if len(list) > 0 && c.isWord("FROM") { // trailing comma
-			c.failExpecting(expectedExpr, "expected an expression after the comma, found FROM")
+			break
 		}
 		list = append(list, c.selectItem(beforeVerbs))
 	}

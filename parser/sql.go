@@ -224,8 +224,6 @@ func addHintsFromTokens(diags []*Diagnostic, toks []lexer.Token) []*Diagnostic {
 			case file != nil:
 				diags[i] = file
 			case addOptionHint(d, toks, at):
-			case prev.Type == lex.Op && prev.Value == "*" && strings.EqualFold(t.Value, "EXCLUDE"):
-				diags[i] = sqlConstruct{"* EXCLUDE", "write * EXCEPT (columns)"}.at(t.Pos, after(t))
 			case lex.WordOf(prev) == "FOLLOW" && strings.EqualFold(t.Value, "WATERMARK"):
 				diags[i] = diagAt(t.Pos, after(t), "WATERMARK requires EVENT TIME",
 					"write FOLLOW EVENT TIME column WATERMARK 5s")

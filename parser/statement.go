@@ -126,6 +126,12 @@ func bodyFor(c *cursor) (string, func(*lexer.PeekingLexer) (ast.Body, error)) {
 			return "CREATE FUNCTION", functionRule
 		case "SOURCE":
 			return "CREATE SOURCE", srcRule
+		case "SCHEMA":
+			return "CREATE SCHEMA", schemaRule
+		case "INDEX":
+			return "CREATE INDEX", func(l *lexer.PeekingLexer) (ast.Body, error) {
+				return (&cursor{lex: l}).createIndex(), nil
+			}
 		case "JOB":
 			return "CREATE JOB", jobRule
 		case "SAVEPOINT":

@@ -1,6 +1,7 @@
 package parser
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/alecthomas/participle/v2/lexer"
@@ -64,7 +65,7 @@ func (c *cursor) createTable() *ast.Pipeline {
 	table.Name = &name
 	var p *ast.Pipeline
 	if c.isOp("(") {
-		p = c.emptyTable()
+		p = c.emptyTable(table)
 	} else {
 		c.expectWord("AS", "or a column list after the table name")
 		p = c.query("after AS")
@@ -88,14 +89,29 @@ func (c *cursor) acceptIfNotExists(replaces bool) bool {
 	return true
 }
 
-// tableName parses the name of a table or view, optionally qualified with "public". That schema
-// contains all tables and views.
+// tableName parses the name of a table or view, optionally qualified with a database and with
+// "public". That schema contains all tables and views.
 func (c *cursor) tableName() ast.Name {
+	c.skipDatabase()
 	name := c.name(false, "the name of a table")
 	if strings.EqualFold(name.Text, "public") && c.acceptOp(".") {
 		name = c.name(true, "the name of a table")
 	}
 	return name
+}
+
+// skipDatabase consumes the first part of database.schema.table. A server has one set of tables, so
+// any database name refers to it.
+func (c *cursor) skipDatabase() {
+	at := c.lex.MakeCheckpoint()
+	database, dot, schema, secondDot := *c.lex.Next(), *c.lex.Next(), *c.lex.Next(), *c.lex.Next()
+	c.lex.LoadCheckpoint(at)
+	known := []string{"public", "pg_catalog", "information_schema"}
+	if isName(database) && dot.Value == "." && secondDot.Value == "." &&
+		slices.Contains(known, strings.ToLower(strings.Trim(schema.Value, `"`))) {
+		c.next()
+		c.next()
+	}
 }
 
 // query parses a required query, which may be parenthesized.
@@ -107,14 +123,14 @@ func (c *cursor) query(where string) *ast.Pipeline {
 }
 
 // emptyTable parses (name TYPE, …) and returns a query with those columns and no rows.
-func (c *cursor) emptyTable() *ast.Pipeline {
+func (c *cursor) emptyTable(table *ast.CreateTable) *ast.Pipeline {
 	open := c.next().Pos
 	block := &ast.Transform{}
 	for first := true; first || c.acceptOp(","); first = false {
 		column := c.name(true, "a column")
 		typ := c.typeName()
-		// Constraints are ignored.
 		for c.isWord("NOT") || c.isWord("NULL") || c.isWord("PRIMARY") || c.isWord("KEY") || c.isWord("UNIQUE") {
+			table.HasConstraints = table.HasConstraints || !c.isWord("NULL")
 			c.next()
 		}
 		null := &ast.Cast{Span: column.Span, X: &ast.NullLit{Span: column.Span}, Type: typ}
@@ -167,6 +183,24 @@ func (c *cursor) createView() ast.Body {
 		Span: c.span(start), Materialized: materialized, Replace: replace, IfNotExists: ifNotExists, Name: &name,
 		Value: query,
 	}
+}
+
+func (c *cursor) createIndex() *ast.CreateIndex {
+	start := c.next().Pos
+	c.next()
+	index := &ast.CreateIndex{IfNotExists: c.acceptIfNotExists(false)}
+	if !c.isWord("ON") {
+		name := c.name(false, "the name of an index")
+		index.Name = &name
+	}
+	c.expectWord("ON", "after the name of the index")
+	table := c.tableName()
+	open := c.peek().Pos
+	c.expectOp("(", "after the table name")
+	index.Table, index.Keys = &table, c.sortKeys()
+	c.expectClose(")", "to end the columns of the index", open)
+	index.Span = c.span(start)
+	return index
 }
 
 // insert parses INSERT INTO t [(columns)] query, where t is a name or a path.

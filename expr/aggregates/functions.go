@@ -1,6 +1,8 @@
 package aggregates
 
 import (
+	"slices"
+
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/expr/types"
@@ -16,6 +18,7 @@ type Function struct {
 	Free              bool // needs all rows of a group together, but in any order
 	Distinct          bool // DISTINCT affects the result
 	Ordered           bool // ORDER BY affects the result
+	Replaceable       bool // see functions.Entry
 	BoolAsInt         bool // accepts BOOL as 0 or 1
 
 	states func(c *Call) []types.Type
@@ -70,7 +73,7 @@ func argTypes(c *Call) []types.Type { return c.Args }
 
 // Functions returns all aggregate functions.
 func Functions() []*Function {
-	return append(append([]*Function{
+	return slices.Concat([]*Function{
 		agg("count", "number of rows, or number of non-NULL values of the argument", "count(*)", "3", " -> INT",
 			"any -> INT").
 			withGroupState(stateOf(types.INT), newCount),
@@ -124,7 +127,7 @@ func Functions() []*Function {
 		agg("approx_quantile", "approximate quantile (percentile), computed in constant memory with a t-digest",
 			"approx_quantile(x, 0.5)", "2.0", "FLOAT, FLOAT -> FLOAT").
 			withGroupState(stateOf(types.BYTES), newDigest),
-	}, momentEntries()...), pairEntries()...)
+	}, momentEntries(), pairEntries(), regressionEntries())
 }
 
 func (f *Function) withPartialStates() *Function {

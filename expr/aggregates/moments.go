@@ -212,6 +212,9 @@ func newPairMoments(of func(pairMoments) (float64, bool)) func(*Call, memory.All
 			return out, nil
 		}
 		f.result = func(mem memory.Allocator, s []pairMoments) (arrow.Array, error) {
+			if c.T.IsInt() {
+				return perGroup(mem, c.T, s, func(m pairMoments) (int64, bool) { return m.n, true }), nil
+			}
 			return perGroup(mem, c.T, s, of), nil
 		}
 		return f, nil

@@ -12,9 +12,8 @@ import (
 )
 
 var (
-	errZeroDivision = errkind.DivisionByZero.New("division by zero: check the divisor with CASE WHEN x <> 0 THEN … " +
-		"END, or use /, which returns inf")
-	errOverflow = errkind.OutOfRange.New("the result is out of range for INT (64 bits): " +
+	errZeroDivision = errkind.DivisionByZero.New("division by zero: divide by nullif(x, 0) to get NULL instead")
+	errOverflow     = errkind.OutOfRange.New("the result is out of range for INT (64 bits): " +
 		"cast an operand to FLOAT or DECIMAL")
 )
 

@@ -49,6 +49,8 @@ func numberFunctions() []*Entry {
 		newEntry("pow", "first argument raised to the power of the second (exponentiation)", "pow(2, 10)", "1024.0").
 			alias("power").
 			addOverload("FLOAT, FLOAT -> FLOAT", binaryKernel(floatIn, floatIn, floatOut, math.Pow)),
+		newEntry("factorial", "product of the integers from 1 to n, for n up to 20", "factorial(5)", "120").
+			addFailingOverload("INT -> INT", tryUnaryKernel(intIn, intOut, factorial)).setReplaceable(),
 		newEntry("pi", "the constant pi (3.14159…)", "round(pi(), 4)", "3.1416").addOverload(" -> FLOAT",
 			constantKernel(math.Pi)),
 		mathEntry("sin", "sine of an angle in radians", "sin(0)", "0.0", math.Sin),
@@ -194,4 +196,15 @@ func bitFunctions() []*Entry {
 			addOverload("INT -> INT",
 				unaryKernel(intIn, intOut, func(x int64) int64 { return int64(bits.OnesCount64(uint64(x))) })),
 	}
+}
+
+func factorial(n int64) (int64, error) {
+	if n < 0 || n > 20 {
+		return 0, fmt.Errorf("factorial requires a number from 0 to 20, not %d", n)
+	}
+	product := int64(1)
+	for i := range n {
+		product *= i + 1
+	}
+	return product, nil
 }

@@ -32,6 +32,11 @@ func regexpFunctions() []*Entry {
 			addFailingOverload("STRING, STRING -> LIST<STRING>", extractAllKernel).setArgumentCheck(checkPattern(-1)).
 			addFailingOverload("STRING, STRING, INT -> LIST<STRING>", extractAllKernel).
 			setArgumentCheck(checkPattern(-1)),
+		newEntry("regexp_split_to_array", "splits a string into a list at the matches of a regular expression",
+			`regexp_split_to_array('a, b;c', '[,;] *')`, `["a","b","c"]`).alias("string_split_regex",
+			"str_split_regex").
+			addFailingOverload("STRING, STRING -> LIST<STRING>", splitAtMatchesKernel).
+			setArgumentCheck(checkPattern(-1)).setReplaceable(),
 		newEntry("regexp_groups", "struct of the named capture groups in the first match of a regular expression; "+
 			"the fields are strings, or NULL if there is no match; see also PARSE",
 			`regexp_groups('a=12', '(?P<k>\w)=(?P<v>\d+)')`, `{"k":"a","v":"12"}`).
@@ -167,6 +172,27 @@ func extractKernel(c *kernelCall) (arrow.Array, error) {
 			return nil, err
 		}
 		return text[at[2*g]:at[2*g+1]], nil
+	})
+}
+
+// splitAtMatchesKernel ignores an empty match at either end of the string, as PostgreSQL does.
+func splitAtMatchesKernel(c *kernelCall) (arrow.Array, error) {
+	s, pattern := bytesIn(c.args[0]), textIn(c.args[1])
+	return textLists(c, func(b *vec.ViewBuilder, i int) error {
+		re, err := c.regexp(pattern(i), "", false)
+		if err != nil {
+			return err
+		}
+		text, from := s(i), 0
+		err = re.each(c.env, text, func(at []int) error {
+			if at[1] > from && at[0] < len(text) {
+				b.Append(text[from:at[0]])
+				from = at[1]
+			}
+			return c.memoryError()
+		})
+		b.Append(text[from:])
+		return err
 	})
 }
 

@@ -40,8 +40,11 @@ type Entry struct {
 	TakesLambda bool                 // the second argument is a lambda; implemented by the evaluator
 	// The function evaluates its arguments only for the rows that need them. It is implemented by
 	// the evaluator.
-	Lazy         bool
-	Stable       bool // constant within a query, but not known before it starts
+	Lazy   bool
+	Stable bool // constant within a query, but not known before it starts
+	// Replaceable lets CREATE FUNCTION define the same name. It must be set for every new function,
+	// because existing scripts may already use the name.
+	Replaceable  bool
 	UsesTimeZone bool // depends on the session's time zone
 	zoned        bool // converts between timestamps and local times
 }
@@ -97,6 +100,16 @@ func (e *Entry) alias(names ...string) *Entry {
 	e.Aliases = append(e.Aliases, names...)
 	return e
 }
+
+// replaceable sets Replaceable on the entries.
+func replaceable(entries ...*Entry) []*Entry {
+	for _, e := range entries {
+		e.Replaceable = true
+	}
+	return entries
+}
+
+func (e *Entry) setReplaceable() *Entry { return replaceable(e)[0] }
 
 // addOverload adds an overload that cannot fail.
 func (e *Entry) addOverload(sig string, run kernel) *Entry {
@@ -232,6 +245,8 @@ func Scalars(bind ListAggregateBinder) map[string]*Entry {
 		{"operator", operators()},
 		{"text", textFunctions()},
 		{"text", regexpFunctions()},
+		{"text", replaceable(base64Functions()...)},
+		{"text", replaceable(networkFunctions()...)},
 		{"number", numberFunctions()},
 		{"number", bitFunctions()},
 		{"date", dateFunctions()},
@@ -248,6 +263,7 @@ func Scalars(bind ListAggregateBinder) map[string]*Entry {
 		{"list", structFunctions()},
 		{"json", jsonFunctions()},
 		{"other", otherFunctions()},
+		{"other", replaceable(postgresFunctions()...)},
 	} {
 		for _, e := range group.entries {
 			e.Category, e.UsesTimeZone = group.category, calendarFunctions[e.Name] || e.UsesTimeZone
@@ -267,6 +283,7 @@ func Aggregates() map[string]*Entry {
 	for _, f := range aggregates.Functions() {
 		e := newEntry(f.Name, f.Description, f.Example, f.Result)
 		e.Aggregate, e.Category, e.Aliases, e.Impl = true, "aggregate", f.Aliases, f
+		e.Replaceable = f.Replaceable
 		for _, sig := range f.Signatures {
 			if sig == "DECIMAL -> DECIMAL" { // a sum has the maximum precision
 				e.addTypedOverload(sig, func(ts []types.Type) (types.Type, error) {

@@ -175,6 +175,15 @@ func (p *typeParser) base(depth int) (Type, error) {
 	case String:
 		return t, nil
 	}
+	if name == "FLOAT" && scale == 0 { // the parameter is the precision in bits
+		switch {
+		case n < 1 || n > 53:
+			return Type{}, fmt.Errorf("FLOAT(%d): the precision must be from 1 to 53", n)
+		case n <= 24:
+			return FLOAT32, nil
+		}
+		return FLOAT, nil
+	}
 	return Type{}, fmt.Errorf("%s takes no parameters", name)
 }
 

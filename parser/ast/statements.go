@@ -33,6 +33,21 @@ type CreateSource struct {
 	Source *Source `parser:"FROM @@"`
 }
 
+// CreateIndex is CREATE INDEX [IF NOT EXISTS] [name] ON table (keys).
+type CreateIndex struct {
+	Span
+	IfNotExists bool
+	Name, Table *Name // Name is nil if it is omitted
+	Keys        []*SortKey
+}
+
+// CreateSchema is CREATE SCHEMA [IF NOT EXISTS] name.
+type CreateSchema struct {
+	Span
+	IfNotExists bool  `parser:"CREATE 'SCHEMA' @( (?= 'IF' NOT ) 'IF' NOT EXISTS )?"`
+	Name        *Name `parser:"@@"`
+}
+
 // CreateJob is CREATE [OR REPLACE] JOB name [FROM SAVEPOINT 's'] [ALLOW STATE LOSS] AS
 // pipeline.
 type CreateJob struct {
@@ -55,13 +70,14 @@ type CreateSavepoint struct {
 // [CASCADE], PAUSE JOB name or RESUME JOB name.
 type Control struct {
 	Span
-	Action       string `parser:"( @( DROP | 'PAUSE' | 'RESUME' )"`
-	Materialized bool   `parser:"@( (?= 'MATERIALIZED' 'VIEW' ) 'MATERIALIZED' )?"`
-	Object       string `parser:"@( 'JOB' | 'SOURCE' | 'FUNCTION' | 'TABLE' | 'VIEW' ) )"`
-	IfExists     bool   `parser:"@( (?= 'IF' EXISTS ) 'IF' EXISTS )?"`
-	Name         *Name  `parser:"( (?= 'public' '.' ) 'public' '.' )? @@"`
-	Drain        bool   `parser:"@'DRAIN'?"`
-	Cascade      bool   `parser:"@'CASCADE'?"`
+	Action       string  `parser:"( @( DROP | 'PAUSE' | 'RESUME' )"`
+	Materialized bool    `parser:"@( (?= 'MATERIALIZED' 'VIEW' ) 'MATERIALIZED' )?"`
+	Object       string  `parser:"@( 'JOB' | 'SOURCE' | 'FUNCTION' | 'TABLE' | 'VIEW' ) )"`
+	IfExists     bool    `parser:"@( (?= 'IF' EXISTS ) 'IF' EXISTS )?"`
+	Qualifiers   []*Name `parser:"( (?= ( Ident | Quoted ) '.' ) @@ '.' )*"` // database and schema
+	Name         *Name   `parser:"@@"`
+	Drain        bool    `parser:"@'DRAIN'?"`
+	Cascade      bool    `parser:"@'CASCADE'?"`
 }
 
 // Explain is EXPLAIN [ANALYZE] [(format = …)] pipeline.
@@ -84,7 +100,7 @@ type Summarize struct {
 	Source *Source `parser:"'SUMMARIZE' FROM? @@"`
 }
 
-// Show is SHOW FILES | NODES | JOBS | TASKS | FUNCTIONS | SETTINGS.
+// Show is SHOW TABLES | FILES | NODES | JOBS | TASKS | FUNCTIONS | SETTINGS.
 type Show struct {
 	Span
 	What *Name `parser:"'SHOW' @@"`
@@ -101,6 +117,8 @@ func (*Let) body()             {}
 func (*CreateView) body()      {}
 func (*CreateFunction) body()  {}
 func (*CreateSource) body()    {}
+func (*CreateIndex) body()     {}
+func (*CreateSchema) body()    {}
 func (*CreateJob) body()       {}
 func (*CreateSavepoint) body() {}
 func (*Control) body()         {}

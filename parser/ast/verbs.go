@@ -140,7 +140,7 @@ type Item struct {
 type Star struct {
 	Span
 	Table   *Name      `parser:"( (?= ( Ident | Quoted ) '.' '*' ) @@ '.' )? '*'"`
-	Except  []*Name    `parser:"( (?! EXCEPT ( 'ALL' | DISTINCT )? '(' ( FROM | TRANSFORM | SELECT | '(' ) ) EXCEPT '(' @@ ( ',' @@ )* ')' )?"`
+	Except  []*Name    `parser:"( (?! EXCEPT ( 'ALL' | DISTINCT )? '(' ( FROM | TRANSFORM | SELECT | '(' ) ) ( EXCEPT '(' @@ ( ',' @@ )* ')' | 'EXCLUDE' ( '(' @@ ( ',' @@ )* ')' | @@ ) ) )?"`
 	Replace []*Replace `parser:"( 'REPLACE' '(' @@ ( ',' @@ )* ')' )?"`
 }
 
@@ -367,6 +367,7 @@ type Into struct {
 type CreateTable struct {
 	Name                 *Name
 	Replace, IfNotExists bool
+	HasConstraints       bool // a column is declared NOT NULL, UNIQUE or PRIMARY KEY
 }
 
 func (*Filter) verb()    {}

@@ -94,12 +94,24 @@ func (b *builder) body(body ast.Body) *doc {
 		}
 		return cat(head, text(optional(s.AllowStateLoss, " ALLOW STATE LOSS")+" AS"), hardBreak(s.Value.Pos.Offset),
 			b.pipeline(s.Value))
+	case *ast.CreateIndex:
+		head := "CREATE INDEX " + optional(s.IfNotExists, "IF NOT EXISTS ")
+		if s.Name != nil {
+			head += name(s.Name) + " "
+		}
+		return cat(text(head+"ON "+tableName(s.Table)+" ("), joined(b.sortKeys(s.Keys)), text(")"))
+	case *ast.CreateSchema:
+		return text("CREATE SCHEMA " + optional(s.IfNotExists, "IF NOT EXISTS ") + name(s.Name))
 	case *ast.CreateSavepoint:
 		return cat(text("CREATE SAVEPOINT "), b.expr(s.Dir.Value), text(" FOR JOB "+name(s.Job)))
 	case *ast.Control:
 		head := strings.ToUpper(s.Action+" "+optional(s.Materialized, "MATERIALIZED ")+s.Object) +
 			optional(s.IfExists, " IF EXISTS")
-		return text(head + " " + tableName(s.Name) + optional(s.Drain, " DRAIN") + optional(s.Cascade, " CASCADE"))
+		head += " "
+		for _, q := range s.Qualifiers {
+			head += name(q) + "."
+		}
+		return text(head + tableName(s.Name) + optional(s.Drain, " DRAIN") + optional(s.Cascade, " CASCADE"))
 	case *ast.Explain:
 		head := text("EXPLAIN")
 		if s.Analyze {

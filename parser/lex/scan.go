@@ -116,9 +116,6 @@ func (s *Scanner) scan() (lexer.Token, *Error) {
 		return lexer.Token{}, s.failAs(Param, 1, "missing parameter name after $",
 			"write $name and pass --param name=value")
 	}
-	if strings.HasPrefix(rest, "&&") {
-		return lexer.Token{}, s.fail(2, `unexpected "&&"`, "write AND")
-	}
 	for _, op := range operators {
 		if op[0] == c && strings.HasPrefix(rest, op) {
 			return s.token(Op, len(op)), nil
@@ -129,7 +126,8 @@ func (s *Scanner) scan() (lexer.Token, *Error) {
 
 // operators is ordered so that a longer operator comes before any operator that is a prefix of it.
 var operators = []string{
-	"->>", "->", "|>", "||", "::", "<=", ">=", "<>", "!=", "!~", "==", "//", "+", "-", "*", "/", "%", "=",
+	"->>", "->", "|>", "||", "::", "<=", ">=", "<>", "!=", "!~", "==", "//", "&&", "@>", "<@", "^", "+", "-", "*",
+	"/", "%", "=",
 	"<", ">", "~",
 	"(", ")", "[", "]", "{", "}", ",", ".", ";", ":", "|", "&",
 }
@@ -168,8 +166,6 @@ func (s *Scanner) strayTextError(rest string) *Error {
 			fmt.Sprintf("write the parameter as $%s and set it with --param %[1]s=value", rest[1:1+wordLen(rest[1:])]))
 	case r == '?':
 		return s.failAs(Param, 1, `unexpected "?"`, "write a parameter as $name and set it with --param name=value")
-	case r == '^':
-		return s.fail(1, `unexpected "^"`, "use power(x, y) for exponentiation or xor(x, y) for bitwise XOR")
 	case r == '#':
 		return s.fail(1, `unexpected "#"`, "comments start with --")
 	case r == '\\':

@@ -284,12 +284,13 @@ func (b *exprBinder) newAggCall(c *ast.Call, inner *exprBinder) *expr.AggCall {
 		}
 		order = append(order, expr.SortKey{
 			Expr: expr.SortedBy(x), Desc: strings.EqualFold(k.Dir, "DESC"),
-			NullsFirst: strings.EqualFold(k.Nulls, "FIRST"),
+			NullsFirst: b.a.sortsNullsFirst(k),
 		})
 	}
 	if !ok {
 		return nil
 	}
+	b.a.overrideAggregateArguments(c, args)
 	call, err := expr.NewAgg(strings.ToLower(c.Name.Text), args, c.Distinct, filter, order)
 	if err != nil {
 		b.reportCallError(c, c.Args, err)

@@ -104,6 +104,7 @@ type Env struct {
 	macros   *definitions[macro]
 	texts    []definitionText // source text of the LETs and macros, in order
 	paramIDs int              // last ID assigned to a macro parameter
+	dialect  dialect
 }
 
 type letDefinition struct {
@@ -113,6 +114,7 @@ type letDefinition struct {
 	src       string
 	env       *definitions[letDefinition] // the earlier LETs, which this definition may use
 	macros    *definitions[macro]
+	dialect   dialect
 	broken    bool
 	unchecked bool // defined in a WITH clause, so it is bound only when used
 	outer     int  // number of outer tables visible at the definition
@@ -173,8 +175,8 @@ type Analyzer struct {
 	// Zoned reports whether the session's time zone differs from UTC. The zone determines when days
 	// start. A nil Zoned means UTC.
 	Zoned func() bool
-	// Postgres is set for PostgreSQL clients. Type names and a few functions then have their
-	// PostgreSQL meaning.
+	// Postgres is set for PostgreSQL clients. Type names and column names then follow PostgreSQL in
+	// either dialect.
 	Postgres bool
 
 	unfolded        map[*ast.Call]expr.Expr // result column of each set-returning call already expanded

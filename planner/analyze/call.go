@@ -30,6 +30,9 @@ func (b *exprBinder) bindCall(n ast.Expr, fn string, args ...ast.Expr) expr.Expr
 }
 
 func (b *exprBinder) newCall(n ast.Expr, args []ast.Expr, fn string, list ...expr.Expr) expr.Expr {
+	if x, ok := b.overrideCall(n, fn, list); ok {
+		return x
+	}
 	fn, list = adaptToJSONText(fn, list)
 	x, err := expr.NewCall(fn, list...)
 	if err != nil {
@@ -89,7 +92,7 @@ func (b *exprBinder) bindFunction(c *ast.Call) expr.Expr {
 	if b.a.outerAggregates.owner[c] != nil {
 		return b.bindOuterAggregate(c)
 	}
-	if m := b.a.env.macros.get(name); m != nil {
+	if m := b.a.env.macros.get(name); m != nil && b.arguments == nil {
 		return b.expandMacro(c, m)
 	}
 	if c.NoNulls {

@@ -45,6 +45,7 @@ const definitionBytes = 2 << 10
 
 func (a *Analyzer) defineLet(l *letDefinition) {
 	a.reserve(definitionBytes)
+	l.dialect = a.env.dialect
 	a.env.lets = a.env.lets.with(l.name, l)
 }
 
@@ -60,6 +61,6 @@ func (a *Analyzer) recordDefinition(n ast.Node, pipe *ast.Pipeline) {
 	if len(texts) == 0 || &texts[len(texts)-1] != a.lastText {
 		texts = slices.Clip(texts)
 	}
-	a.env.texts = append(texts, definitionText{a.src[start.Offset:end.Offset], pipe})
+	a.env.texts = append(texts, definitionText{a.src[start.Offset:end.Offset], pipe, a.env.dialect})
 	a.lastText = &a.env.texts[len(texts)]
 }

@@ -1,6 +1,7 @@
 package analyze
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -287,6 +288,11 @@ func (b *exprBinder) bindUnary(e *ast.Unary) expr.Expr {
 	return x
 }
 
+// operatorFunctions maps operators to the functions that implement them, where the names differ.
+var operatorFunctions = map[string]string{
+	"IS DISTINCT FROM": "is_distinct", "^": "pow", "&&": "list_has_any", "@>": "list_has_all",
+}
+
 // negatedOperators maps each negated operator to the function that it negates.
 var negatedOperators = map[string]string{
 	"NOT LIKE": "like", "NOT ILIKE": "ilike", "!~": "~", "IS NOT DISTINCT FROM": "is_distinct",
@@ -310,10 +316,10 @@ func (b *exprBinder) bindBinary(e *ast.Binary) expr.Expr {
 			"NEAREST is only allowed in the ON condition of an ASOF JOIN")
 		return nil
 	}
-	if e.Op == "IS DISTINCT FROM" {
-		return b.bindOperator(e, "is_distinct")
+	if e.Op == "<@" {
+		return b.bindOperator(&ast.Binary{Span: e.Span, X: e.Y, Y: e.X}, "list_has_all")
 	}
-	return b.bindOperator(e, strings.ToLower(e.Op))
+	return b.bindOperator(e, cmp.Or(operatorFunctions[e.Op], strings.ToLower(e.Op)))
 }
 
 func (b *exprBinder) bindOperator(e *ast.Binary, fn string) expr.Expr {
@@ -329,7 +335,7 @@ func (b *exprBinder) bindOperator(e *ast.Binary, fn string) expr.Expr {
 			args[i] = list
 		}
 	}
-	if b.a.Postgres && (fn == "like" || fn == "ilike") && !isPlainPattern(args[1]) {
+	if b.a.usesPostgresNames() && (fn == "like" || fn == "ilike") && !isPlainPattern(args[1]) {
 		args = append(args, expr.Constant(`\`))
 	}
 	return b.newCall(e, []ast.Expr{e.X, e.Y}, fn, args...)
@@ -443,6 +449,9 @@ func (b *exprBinder) bindCast(e *ast.Cast) expr.Expr {
 		return out
 	}
 	if out, ok := b.castWrittenValue(e, x, t); ok {
+		return out
+	}
+	if out, ok := b.overrideCastToText(e, x, t); ok {
 		return out
 	}
 	convert := expr.NewCast

@@ -38,7 +38,7 @@ func (a *Analyzer) bindItem(t *boundTable, it *ast.Item, where string) (scopeEnt
 	if x == nil {
 		return scopeEntry{name: name, poison: true}, logical.Item{}, false
 	}
-	if a.Postgres && it.Alias == nil {
+	if a.usesPostgresNames() && it.Alias == nil {
 		name = nameInTable(t.scope, it.Expr, name)
 	}
 	return a.columnFor(name, x)
@@ -60,7 +60,7 @@ func (a *Analyzer) columnFor(name string, x expr.Expr) (scopeEntry, logical.Item
 func (a *Analyzer) itemName(it *ast.Item) string {
 	switch {
 	case it.Alias == nil:
-	case a.Postgres && !it.Alias.Quoted:
+	case a.usesPostgresNames() && !it.Alias.Quoted:
 		return strings.ToLower(it.Alias.Text)
 	default:
 		return it.Alias.Text
@@ -71,7 +71,7 @@ func (a *Analyzer) itemName(it *ast.Item) string {
 	case *ast.Field:
 		return e.Name.Text
 	}
-	if a.Postgres {
+	if a.usesPostgresNames() {
 		return cmp.Or(postgresItemName(it.Expr), "?column?")
 	}
 	return a.nodeText(it.Expr)

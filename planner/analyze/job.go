@@ -89,8 +89,9 @@ type ControlJob struct{ Action, Name string }
 
 // definitionText is the source text of a LET or CREATE FUNCTION.
 type definitionText struct {
-	text string
-	pipe *ast.Pipeline // the LET's pipeline; nil for a function
+	text    string
+	pipe    *ast.Pipeline // the LET's pipeline; nil for a function
+	dialect dialect
 }
 
 func (a *Analyzer) bindCreateJob(b *ast.CreateJob) *CreateJob {
@@ -140,11 +141,20 @@ func (a *Analyzer) bindCreateJob(b *ast.CreateJob) *CreateJob {
 // error.
 func (a *Analyzer) jobText(statement ast.Node) (script string, ok bool) {
 	var text strings.Builder
+	current := a.env.dialect // the job starts with the session's settings
+	switchTo := func(d dialect) {
+		if d != current {
+			text.WriteString("SET dialect = '" + d.String() + "';\n")
+		}
+		current = d
+	}
 	for _, d := range a.env.texts {
 		if d.pipe == nil || a.letUses[d.pipe] != nil {
+			switchTo(d.dialect)
 			text.WriteString(d.text + ";\n")
 		}
 	}
+	switchTo(a.env.dialect)
 	start, end := statement.Extent()
 	text.WriteString(a.src[start.Offset:end.Offset])
 	if secrets.Mask(text.String()) != text.String() {

@@ -90,11 +90,12 @@ func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 	}
 }
 
-// bindLateral binds the source of a join. A subquery in the source can refer to columns of the left
-// input, and bindLateral also returns those columns.
+// bindLateral binds the source of a join. A subquery or a function call there can refer to columns
+// of the left input, and bindLateral also returns those columns.
 func (a *Analyzer) bindLateral(t *boundTable, v *ast.Join) (right *boundTable, used []logical.Column) {
 	kind := strings.ToUpper(v.Kind)
-	if v.Source == nil || v.Source.Sub == nil || t.scope.poison || kind == "RIGHT" || kind == "FULL" {
+	if v.Source == nil || v.Source.Sub == nil && v.Source.Call == nil || t.scope.poison || kind == "RIGHT" ||
+		kind == "FULL" {
 		return a.bindSource(v.Source), nil
 	}
 	around := &outerTable{table: t, scope: t.scope}

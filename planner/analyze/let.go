@@ -74,6 +74,7 @@ func (a *Analyzer) bindLet(l letDefinition) *usedLet {
 	a.allowText(l.pipe)
 	src, env, outer, inLet := a.src, *a.env, a.outer, a.inLet
 	a.src, a.env.lets, a.env.macros, a.outer = l.src, l.env, l.macros, a.outer[:l.outer:l.outer]
+	a.env.dialect = l.dialect
 	if a.inLet++; l.unchecked {
 		a.inLet = 0
 	}
@@ -84,7 +85,7 @@ func (a *Analyzer) bindLet(l letDefinition) *usedLet {
 		t = a.bindPipeline(l.pipe)
 		a.renameColumns(t, l.columns)
 	}
-	a.inLet = inLet
+	a.inLet, a.env.dialect = inLet, env.dialect
 	a.src, a.env.lets, a.env.macros, a.outer = src, env.lets, env.macros, outer
 	u := &usedLet{table: t}
 	if !t.scope.poison {

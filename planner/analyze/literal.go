@@ -48,7 +48,7 @@ func (b *exprBinder) bindLiteral(e ast.Expr) expr.Expr {
 			b.a.errorf(e, "write DATE '2026-01-31'", "'%s' is not a valid date", e.Value)
 			return nil
 		}
-		if e.Type == "DATETIME" || e.Type == "TIMESTAMP" && b.a.Postgres {
+		if e.Type == "DATETIME" || e.Type == "TIMESTAMP" && b.a.usesPostgresNames() {
 			if at, ok := text.ParseDatetime([]byte(e.Value)); ok {
 				return &expr.Literal{Value: at, T: types.DATETIME}
 			}

@@ -26,7 +26,8 @@ type CreateFunction struct{ Name string }
 // parameters and to previously defined functions.
 func (a *Analyzer) bindCreateFunction(f *ast.CreateFunction) Statement {
 	key := strings.ToLower(f.Name.Text)
-	if expr.IsFunction(key) || expr.IsAggregate(key) || windowFunctions[key].usage != "" || eventWindows[key] != "" {
+	if (expr.IsFunction(key) || expr.IsAggregate(key)) && !expr.IsReplaceable(key) ||
+		windowFunctions[key].usage != "" || eventWindows[key] != "" {
 		a.errorf(f.Name, "choose another name", "%s is a built-in function", key)
 		return nil
 	}

@@ -131,7 +131,7 @@ func (m *matchBinder) bindKeys(t *boundTable, v *ast.Match) (keys []scopeEntry) 
 			_, isColumn := x.(*expr.Column)
 			n.Order = append(n.Order, logical.SortKey{
 				Column: column(k.Expr, x, isColumn && v.Rows != nil && v.Rows.Words != ast.OneRow),
-				Desc:   k.Dir == "DESC", NullsFirst: k.Nulls == "FIRST",
+				Desc:   k.Dir == "DESC", NullsFirst: a.sortsNullsFirst(k),
 			})
 		}
 	}

@@ -141,6 +141,9 @@ func (a *Analyzer) fitTable(t *boundTable, v *ast.Insert, there *Table) bool {
 			name = v.Columns[i].Text
 		}
 		source[strings.ToLower(name)] = e
+		if at, ok, _ := there.Schema.Index(name); ok {
+			a.Typed.askInserted(i, there.Schema[at].Type)
+		}
 	}
 	out := &scope{}
 	var items []logical.Item
@@ -148,7 +151,7 @@ func (a *Analyzer) fitTable(t *boundTable, v *ast.Insert, there *Table) bool {
 		var x expr.Expr = expr.Null(f.Type)
 		if e, ok := source[strings.ToLower(f.Name)]; ok {
 			delete(source, strings.ToLower(f.Name))
-			cast, err := expr.NewCast(e.col.Ref(), f.Type, false)
+			cast, err := expr.NewAssignment(e.col.Ref(), f.Type)
 			if err != nil {
 				a.errorf(v, "", "column %q: %s", f.Name, err)
 				return false

@@ -199,7 +199,7 @@ func (a *Analyzer) bindColumnsOption(out *connect.Options, opt *ast.Option) {
 
 func (a *Analyzer) bindType(t *ast.TypeName) (types.Type, bool) {
 	text := t.Text
-	if a.Postgres {
+	if a.usesPostgresNames() {
 		text = postgresTypeText(text)
 	}
 	got, err := types.Parse(text)

@@ -287,7 +287,7 @@ func (a *Analyzer) bindSort(t *boundTable, v *ast.Sort) {
 	var items []logical.Item
 	add := func(k *ast.SortKey, c logical.Column) {
 		keys = append(keys, logical.SortKey{
-			Column: c, Desc: strings.EqualFold(k.Dir, "DESC"), NullsFirst: strings.EqualFold(k.Nulls, "FIRST"),
+			Column: c, Desc: strings.EqualFold(k.Dir, "DESC"), NullsFirst: a.sortsNullsFirst(k),
 		})
 	}
 	visible := &scope{entries: t.scope.visible()}

@@ -53,6 +53,7 @@ var catalogLookups = map[string][3]string{
 	"pg_class":            {"pg_catalog.pg_class", "oid", "relname"},
 	"pg_class.relpages":   {"pg_catalog.pg_class", "oid", "relpages"},
 	"pg_proc":             {"pg_catalog.pg_proc", "oid", "proname"},
+	"pg_proc.prorettype":  {"pg_catalog.pg_proc", "oid", "prorettype"},
 	"pg_type":             {"pg_catalog.rainsql_type_names", "oid", "name"},
 	"pg_type.typname":     {"pg_catalog.pg_type", "oid", "typname"},
 	"pg_namespace":        {"pg_catalog.pg_namespace", "oid", "nspname"},
@@ -155,7 +156,7 @@ func (b *exprBinder) castOID(e *ast.Cast, x expr.Expr, to types.Type) (out expr.
 		return &expr.Literal{Value: oid, T: to}, true
 	}
 	name = name[strings.LastIndex(name, ".")+1:]
-	name = strings.ReplaceAll(name, `"`, "")
+	name = strings.ReplaceAll(strings.TrimSpace(name), `"`, "")
 	keys, values, ok := b.a.catalogColumns(e, which)
 	if ok && which == "pg_type" { // also accept the internal names in pg_type.typname
 		oids, names, _ := b.a.catalogColumns(e, "pg_type.typname")
@@ -228,7 +229,7 @@ func (b *exprBinder) castWrittenValue(e *ast.Cast, x expr.Expr, to types.Type) (
 // expect.
 func (a *Analyzer) hexBytes(text string, to types.Type) (expr.Expr, bool) {
 	digits, isHex := strings.CutPrefix(text, `\x`)
-	if !a.Postgres || !isHex || to.Kind != types.Bytes {
+	if !a.usesPostgresNames() || !isHex || to.Kind != types.Bytes {
 		return nil, false
 	}
 	bytes, err := hex.DecodeString(digits)

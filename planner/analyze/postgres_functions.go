@@ -1,12 +1,7 @@
 package analyze
 
 import (
-	"strconv"
-	"sync"
-
 	"github.com/rainsql/rainsql/expr"
-	"github.com/rainsql/rainsql/expr/types"
-	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
@@ -34,7 +29,9 @@ var postgresFunctions = map[string]string{
 	"pg_get_ruledef":    "NULL::STRING",
 	"pg_get_triggerdef": "NULL::STRING", "pg_get_partkeydef": "NULL::STRING",
 	"pg_get_statisticsobjdef_columns": "NULL::STRING",
-	"pg_get_function_result":          "NULL::STRING", "pg_get_function_arguments": "NULL::STRING",
+	"pg_get_function_result": "pg_catalog.lookup('pg_type', pg_catalog.lookup('pg_proc.prorettype', " +
+		"$1)::BIGINT)",
+	"pg_get_function_arguments":          "NULL::STRING",
 	"pg_get_function_identity_arguments": "NULL::STRING",
 	"pg_get_functiondef":                 "NULL::STRING", "pg_get_serial_sequence": "NULL::STRING",
 	"pg_tablespace_location": "''",
@@ -92,9 +89,6 @@ var postgresValues = map[string]bool{
 	"current_date": true, "current_timestamp": true, "localtimestamp": true,
 }
 
-// postgresBodies caches the parsed expressions of postgresFunctions by name.
-var postgresBodies sync.Map
-
 // bindPostgresFunction binds a call of a PostgreSQL-only function. ok is false if name is not such
 // a function.
 func (b *exprBinder) bindPostgresFunction(c *ast.Call, name string) (x expr.Expr, ok bool) {
@@ -112,25 +106,11 @@ func (b *exprBinder) bindPostgresFunction(c *ast.Call, name string) (x expr.Expr
 	if !ok {
 		return nil, false
 	}
-	body, ok := postgresBodies.Load(name)
-	if !ok {
-		script, err := parser.Parse("", "SELECT "+text+" AS x")
-		if err != nil {
-			panic("the definition of " + name + " is invalid: " + err.Error())
-		}
-		body = script.Statements[0].Body.(*ast.Pipeline).Verbs[0].(*ast.Transform).Items[0].Expr
-		postgresBodies.Store(name, body)
-	}
 	args, ok := b.bindAll(c.Args)
 	if !ok {
 		return nil, true
 	}
-	inner := *b
-	inner.whole, inner.group, inner.arguments = nil, nil, args
-	if inner.arguments == nil {
-		inner.arguments = []expr.Expr{}
-	}
-	return inner.bind(body.(ast.Expr)), true
+	return b.bindBuiltinBody(c, text, args), true
 }
 
 // bindPostgresOverload binds a call of a function that has a different signature in PostgreSQL. ok
@@ -146,13 +126,4 @@ func (b *exprBinder) bindPostgresOverload(c *ast.Call, name string) (x expr.Expr
 		return b.bindDateFormat(c, name), true
 	}
 	return nil, false
-}
-
-// argument returns the value of a parameter such as $1 in a function body.
-func (b *exprBinder) argument(name string) expr.Expr {
-	n, err := strconv.Atoi(name)
-	if err != nil || n < 1 || n > len(b.arguments) {
-		return expr.Null(types.NULL)
-	}
-	return b.arguments[n-1]
 }

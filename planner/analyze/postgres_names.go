@@ -21,7 +21,7 @@ const anyNumeric = "DECIMAL(38,9)"
 // isAnyNumeric reports whether a cast converts a number to NUMERIC without a precision. Such a cast
 // keeps the number's type.
 func (a *Analyzer) isAnyNumeric(t *ast.TypeName, from types.Type) bool {
-	return a.Postgres && postgresTypes[t.Text] == anyNumeric && from.IsNumeric()
+	return a.usesPostgresNames() && postgresTypes[t.Text] == anyNumeric && from.IsNumeric()
 }
 
 // postgresTypeText translates a PostgreSQL type name to a rainsql type name.

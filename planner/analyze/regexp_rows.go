@@ -11,16 +11,19 @@ import (
 )
 
 // regexpMatchRows returns an expression for the rows of PostgreSQL's regexp_matches(s, 'pattern',
-// 'g'). Each row lists the groups of one match, or the whole match if there are no groups. Without
-// the g flag, the call refers to DuckDB's function of the same name, which returns a BOOL. In that
-// case regexpMatchRows returns nil.
-func regexpMatchRows(at ast.Span, args []ast.Expr) ast.Expr {
+// 'g'). Each row lists the groups of one match, or the whole match if there are no groups. In the
+// native dialect, a call without the g flag refers to DuckDB's function of the same name, which
+// returns a BOOL. In that case regexpMatchRows returns nil.
+func regexpMatchRows(at ast.Span, args []ast.Expr, d dialect) ast.Expr {
+	if len(args) == 2 {
+		args = append(args[:2:2], &ast.StringLit{Span: at})
+	}
 	if len(args) != 3 {
 		return nil
 	}
 	pattern, isConstant := args[1].(*ast.StringLit)
 	flags, hasFlags := args[2].(*ast.StringLit)
-	if !isConstant || !hasFlags || !strings.Contains(flags.Value, "g") {
+	if !isConstant || !hasFlags || d == nativeDialect && !strings.Contains(flags.Value, "g") {
 		return nil
 	}
 	text := pattern.Value
@@ -44,7 +47,11 @@ func regexpMatchRows(at ast.Span, args []ast.Expr) ast.Expr {
 		fields = append(fields, &ast.Field{Span: at, X: &ast.Ref{Span: at, Name: match}, Name: field})
 	}
 	row := &ast.Lambda{Span: at, Params: []ast.Name{match}, Body: &ast.ListLit{Span: at, Items: fields}}
-	return call("list_transform", call("list_zip", groups...), row)
+	rows := call("list_transform", call("list_zip", groups...), row)
+	if one := (&ast.NumberLit{Span: at, Text: "1"}); !strings.Contains(flags.Value, "g") {
+		return call("list_slice", rows, one, one)
+	}
+	return rows
 }
 
 // postgresArray is the value of types.Type.Catalog that marks a list of strings whose text form is

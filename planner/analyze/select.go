@@ -156,7 +156,7 @@ func (a *Analyzer) bindSelectOrder(
 		}
 		keys = append(keys, logical.SortKey{
 			Column: item.Column, Desc: strings.EqualFold(k.Dir, "DESC"),
-			NullsFirst: strings.EqualFold(k.Nulls, "FIRST"),
+			NullsFirst: a.sortsNullsFirst(k),
 		})
 	}
 	selected := &scope{entries: entries}

@@ -22,6 +22,9 @@ func (a *Analyzer) bindStatement(body ast.Body) Statement {
 			if into, ok := b.Verbs[n-1].(*ast.Into); ok && into.Table != nil {
 				return a.bindCreateTable(b, into)
 			}
+			if _, ok := b.Verbs[n-1].(*ast.Insert); ok {
+				a.Typed.findInserted(b)
+			}
 		}
 		return a.bindQueryStatement(b)
 	case *ast.Let:
@@ -47,6 +50,10 @@ func (a *Analyzer) bindStatement(body ast.Body) Statement {
 		}
 	case *ast.CreateFunction:
 		return a.bindCreateFunction(b)
+	case *ast.CreateIndex:
+		return a.bindCreateIndex(b)
+	case *ast.CreateSchema:
+		return a.bindCreateSchema(b)
 	case *ast.CreateSource:
 		a.reportUnsupported(b, "CREATE SOURCE")
 	case *ast.CreateJob:
@@ -171,7 +178,7 @@ func (a *Analyzer) bindQueryInto(p *ast.Pipeline, view *View) *logical.Sink {
 		scan.All = true
 	}
 	a.castUntypedNulls(t)
-	if a.Postgres {
+	if a.usesPostgresNames() {
 		a.showOIDsAsNames(t)
 	}
 	sink := &logical.Sink{Input: t.node, Target: t.target, Shared: a.sharedInReadOrder()}
@@ -288,6 +295,8 @@ const nameCluster = "connect to a cluster with --connect or RAINSQL_CONNECT"
 func (a *Analyzer) bindShow(b *ast.Show) Statement {
 	what := strings.ToUpper(b.What.Text)
 	switch what {
+	case "TABLES":
+		return a.bindShowTables()
 	case "FUNCTIONS", "SETTINGS", "FILES":
 		return &Show{What: what}
 	case "NODES", "JOBS", "TASKS":
@@ -301,13 +310,19 @@ func (a *Analyzer) bindShow(b *ast.Show) Statement {
 		}
 		return &Show{What: what}
 	}
-	known := []string{"FILES", "NODES", "JOBS", "TASKS", "FUNCTIONS", "SETTINGS"}
+	known := []string{"TABLES", "FILES", "NODES", "JOBS", "TASKS", "FUNCTIONS", "SETTINGS"}
 	hint := "SHOW supports " + strings.Join(known, ", ")
 	if near := suggest.Nearest(what, known); near != "" {
 		hint = fmt.Sprintf("did you mean %s?", near)
 	}
 	a.errorf(b.What, hint, "cannot SHOW %q", b.What.Text)
 	return nil
+}
+
+// bindShowTables binds SHOW TABLES as a query on the information schema.
+func (a *Analyzer) bindShowTables() Statement {
+	const query = `(SELECT table_name AS name FROM information_schema.tables WHERE table_schema = 'public' ORDER BY 1)`
+	return a.bindQueryStatement(parseBuiltinBody(query).(*ast.Subquery).Sub)
 }
 
 func (a *Analyzer) bindSetting(b *ast.Setting) Statement {
@@ -319,6 +334,9 @@ func (a *Analyzer) bindSetting(b *ast.Setting) Statement {
 	if err := setting.Check(s.Name, v); err != nil {
 		a.errorf(b, "", "%s", err)
 		return nil
+	}
+	if s.Name == "dialect" { // later statements are bound before this one runs
+		a.env.SetDialect(v)
 	}
 	return s
 }

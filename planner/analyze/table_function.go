@@ -1,6 +1,7 @@
 package analyze
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -28,7 +29,17 @@ func TableFunctions() []TableFunction {
 		{"range", "range(from, to [, step])", (*Analyzer).bindRange},
 		{"generate_series", "generate_series(from, to [, step])", (*Analyzer).bindGenerateSeries},
 		{"nexmark", "nexmark(events = n)", (*Analyzer).bindNexmark},
+		{"read_csv", "read_csv(path)", readFunction("csv")},
+		{"read_json", "read_json(path)", readFunction("json")},
+		{"read_parquet", "read_parquet(path)", readFunction("parquet")},
+		{"json_each", "json_each(json)", jsonRowFunction("json_extract")},
+		{"json_each_text", "json_each_text(json)", jsonRowFunction("json_extract_string")},
 	}
+}
+
+var tableFunctionAliases = map[string]string{
+	"read_csv_auto": "read_csv", "read_json_auto": "read_json", "parquet_scan": "read_parquet",
+	"jsonb_each": "json_each", "jsonb_each_text": "json_each_text",
 }
 
 func (a *Analyzer) bindTableFunction(s *ast.Source) *boundTable {
@@ -48,7 +59,7 @@ func (a *Analyzer) bindTableFunction(s *ast.Source) *boundTable {
 	}
 	var names, calls []string
 	for _, f := range TableFunctions() {
-		if strings.EqualFold(s.Name.Text, f.Name) && !s.Ordinality {
+		if name := strings.ToLower(s.Name.Text); cmp.Or(tableFunctionAliases[name], name) == f.Name && !s.Ordinality {
 			return f.bind(a, s)
 		}
 		names, calls = append(names, f.Name), append(calls, f.Call)
@@ -64,7 +75,7 @@ func (a *Analyzer) bindTableFunction(s *ast.Source) *boundTable {
 	if near := suggest.Nearest(s.Name.Text, names); near != "" {
 		hint = fmt.Sprintf("did you mean %s?", near)
 	}
-	if strings.HasPrefix(strings.ToLower(s.Name.Text), "read_") { // DuckDB's read_csv, read_parquet, …
+	if strings.HasPrefix(strings.ToLower(s.Name.Text), "read_") { // DuckDB has more of these
 		hint = "use the path as the table, as in FROM './file.csv'"
 	}
 	a.report(errkind.UndefinedFunction, s.Name, hint, "table function %q does not exist", s.Name.Text)

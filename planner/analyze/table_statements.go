@@ -12,7 +12,7 @@ import (
 // DropTable is a bound statement that removes the files of a table or view from the store.
 type DropTable struct{ Name, Path string }
 
-// Skipped is a statement that does nothing because of its IF [NOT] EXISTS clause.
+// Skipped is a statement that has nothing to do, for example because of its IF [NOT] EXISTS clause.
 type Skipped struct{ Notice string }
 
 // storedTable returns the file or glob in the store that n refers to, or "" if there is none. If
@@ -41,6 +41,9 @@ func (a *Analyzer) bindCreateTable(p *ast.Pipeline, into *ast.Into) Statement {
 			return &Skipped{Notice: "table " + into.Table.Name.Text + " already exists, skipping"}
 		}
 	}
+	if into.Table.HasConstraints {
+		a.warn("warning: NOT NULL, UNIQUE and PRIMARY KEY are not enforced on table " + into.Table.Name.Text)
+	}
 	if file := a.existingSpelling(into.Table.Name, ".parquet"); file != a.pathText(into.Sink.Path) {
 		sink, renamed := *into.Sink, *p
 		sink.Path = &ast.Text{Span: sink.Span, Value: &ast.StringLit{Span: sink.Span, Value: file}}
@@ -49,6 +52,33 @@ func (a *Analyzer) bindCreateTable(p *ast.Pipeline, into *ast.Into) Statement {
 		p = &renamed
 	}
 	return a.bindQueryStatement(p)
+}
+
+// bindCreateIndex checks the table and the keys of CREATE INDEX. Tools send the statement along
+// with CREATE TABLE, but tables have no indexes.
+func (a *Analyzer) bindCreateIndex(b *ast.CreateIndex) Statement {
+	before := len(a.diags.List)
+	t := a.bindNamedSource(&ast.Source{Span: b.Table.Span, Name: b.Table})
+	for _, k := range b.Keys {
+		a.bind(t, k.Expr, "CREATE INDEX")
+	}
+	if len(a.diags.List) > before {
+		return nil
+	}
+	return &Skipped{Notice: "CREATE INDEX has no effect, because tables have no indexes"}
+}
+
+// bindCreateSchema accepts CREATE SCHEMA only for the schema that already exists.
+func (a *Analyzer) bindCreateSchema(b *ast.CreateSchema) Statement {
+	switch {
+	case !strings.EqualFold(b.Name.Text, "public"):
+		a.report(errkind.Unsupported, b.Name, "all tables are in the schema public", "cannot create schemas")
+	case !b.IfNotExists:
+		a.report(errkind.AlreadyExists, b.Name, "", "schema %q already exists", b.Name.Text)
+	default:
+		return &Skipped{Notice: "schema public already exists, skipping"}
+	}
+	return nil
 }
 
 // existingSpelling returns the file that CREATE should write for n. If the store already has the
@@ -98,7 +128,10 @@ func (a *Analyzer) existingSpelling(n *ast.Name, extension string) string {
 // bindControl binds DROP, PAUSE and RESUME.
 func (a *Analyzer) bindControl(b *ast.Control) Statement {
 	isDrop := b.Action == "DROP"
-	switch {
+	switch n := len(b.Qualifiers); {
+	case n > 2 || n > 0 && !strings.EqualFold(b.Qualifiers[n-1].Text, "public"):
+		a.report(errkind.NotFound, b.Qualifiers[n-1], "all tables are in the schema public",
+			"schema %q does not exist", b.Qualifiers[n-1].Text)
 	case b.Materialized && isDrop && !b.Drain:
 		return a.bindDropMaterializedView(b)
 	case b.IfExists && (!isDrop || b.Object == "JOB"):

@@ -6,6 +6,7 @@ import (
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -17,7 +18,8 @@ type TypedParameters struct {
 	Values  map[string]*expr.Literal
 	Unknown []string // parameters that have no value; binding infers their types
 
-	asked map[string]types.Type // types inferred so far for the Unknown parameters
+	asked    map[string]types.Type // types inferred so far for the Unknown parameters
+	inserted [][]ast.Expr          // the values of an INSERT that are written in the statement, by column
 }
 
 // firstUnknownID is the first ID of the placeholder columns for unknown parameters. These IDs do
@@ -47,6 +49,46 @@ func (p *TypedParameters) ask(e ast.Expr, t types.Type) {
 			p.asked = map[string]types.Type{}
 		}
 		p.asked[param.Name] = t
+	}
+}
+
+// findInserted collects the parameters that an INSERT stores directly, from VALUES or a select
+// list.
+func (p *TypedParameters) findInserted(query *ast.Pipeline) {
+	if !p.areUnknown() {
+		return
+	}
+	p.inserted = nil
+	add := func(column int, e ast.Expr) {
+		if param, ok := ast.Unparen(e).(*ast.Param); ok {
+			p.inserted = append(p.inserted, make([][]ast.Expr, max(0, column+1-len(p.inserted)))...)
+			p.inserted[column] = append(p.inserted[column], param)
+		}
+	}
+	var items []*ast.Item
+	switch v := query.Verbs[max(0, len(query.Verbs)-2)].(type) {
+	case *ast.Values:
+		for row := range parser.ValueRows(v) {
+			for i, e := range row {
+				add(i, e)
+			}
+		}
+	case *ast.Select:
+		items = v.Items
+	case *ast.Transform:
+		items = v.Items
+	}
+	for i := 0; i < len(items) && items[i].Star == nil; i++ {
+		add(i, items[i].Expr)
+	}
+}
+
+// askInserted gives the parameters in one column of an INSERT the type of their target column.
+func (p *TypedParameters) askInserted(column int, t types.Type) {
+	if p.areUnknown() && column < len(p.inserted) {
+		for _, e := range p.inserted[column] {
+			p.ask(e, t)
+		}
 	}
 }
 

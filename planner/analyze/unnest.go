@@ -19,7 +19,7 @@ func (a *Analyzer) bindUnnest(t *boundTable, v *ast.Unnest) {
 	}
 	if v.Alias != nil {
 		name = v.Alias.Text
-	} else if a.Postgres || v.Ordinality {
+	} else if a.usesPostgresNames() || v.Ordinality {
 		name = "unnest"
 	} else {
 		name = a.itemName(&ast.Item{Expr: v.Expr})
@@ -99,9 +99,11 @@ func (a *Analyzer) rowFunction(name string, args []ast.Expr) ast.Expr {
 			return args[0]
 		}
 	case "regexp_matches":
-		return regexpMatchRows(at, args)
+		return regexpMatchRows(at, args, a.env.dialect)
 	case "generate_series", "range":
 		return call(name, args...)
+	case "regexp_split_to_table":
+		return call("regexp_split_to_array", args...)
 	case "generate_subscripts":
 		return call("generate_series", &ast.NumberLit{Span: at, Text: "1"}, call("len", args[0]))
 	case "_pg_expandarray":
@@ -137,7 +139,7 @@ func (a *Analyzer) unfoldItems(t *boundTable, v *ast.Select) []*ast.Item {
 				name = strings.ToLower(c.Name.Text)
 			}
 			// These functions return a list, as they do in DuckDB.
-			if !ok || c.Over != nil || name == "range" || name == "generate_series" && !a.Postgres {
+			if !ok || c.Over != nil || name == "range" || name == "generate_series" && !a.usesPostgresNames() {
 				return true
 			}
 			if rows := a.rowFunction(name, c.Args); rows != nil {

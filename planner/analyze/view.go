@@ -43,10 +43,11 @@ func (a *Analyzer) bindCreateView(v *ast.CreateView) Statement {
 		return nil
 	}
 	start, end := v.Value.Extent()
-	return &CreateView{
-		Name: v.Name.Text, Path: a.existingSpelling(v.Name, ViewEnding), Replace: v.Replace,
-		Text: strings.TrimSpace(a.src[start.Offset:end.Offset]),
+	text := strings.TrimSpace(a.src[start.Offset:end.Offset])
+	if a.env.dialect == postgresDialect {
+		text = postgresViewHeader + text
 	}
+	return &CreateView{Name: v.Name.Text, Path: a.existingSpelling(v.Name, ViewEnding), Replace: v.Replace, Text: text}
 }
 
 // bindView binds a reference to a view. A view is bound only once per statement, no matter how
@@ -74,6 +75,9 @@ func (a *Analyzer) bindView(n *ast.Name, file string) *boundTable {
 		}
 		view = letDefinition{
 			name: strings.TrimSuffix(path.Base(file), ViewEnding), pipe: pipe, src: text, unchecked: true,
+		}
+		if strings.HasPrefix(text, postgresViewHeader) {
+			view.dialect = postgresDialect
 		}
 		if a.views == nil {
 			a.views = map[string]letDefinition{}

@@ -32,7 +32,7 @@ func (b *exprBinder) bindWindow(o *ast.Over) (*boundWindow, bool) {
 		}
 		w.order = append(w.order, expr.SortKey{
 			Expr: expr.SortedBy(x), Desc: strings.EqualFold(k.Dir, "DESC"),
-			NullsFirst: strings.EqualFold(k.Nulls, "FIRST"),
+			NullsFirst: b.a.sortsNullsFirst(k),
 		})
 	}
 	if o.Frame != nil {

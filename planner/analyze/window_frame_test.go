@@ -51,7 +51,7 @@ func TestNamedWindowChainLimit(t *testing.T) {
 }
 
 func TestReadFunctionHint(t *testing.T) {
-	for _, name := range []string{"read_csv", "READ_PARQUET"} {
+	for _, name := range []string{"read_text", "READ_XLSX"} {
 		if got := scriptErrors(t, "SELECT * FROM "+name+"('t')"); !strings.Contains(got, "FROM './file.csv'") {
 			t.Errorf("%s: got error %q, want a hint to use the path", name, got)
 		}

@@ -31,9 +31,17 @@ func All() []Info {
 		{"outbox_limit", "1GB",
 			"maximum size of the rows waiting for delivery to Kafka or PostgreSQL; the query pauses at this limit"},
 		{"max_rejected_percent", "5", "percentage of invalid rows above which 'rainsql status' warns about a job"},
+		{"dialect", NativeDialect,
+			"rainsql or postgres; postgres selects PostgreSQL's division, NULL ordering and functions"},
 		{"priority", "normal", "normal or low; on a cluster, low lets other queries run first"},
 	}
 }
+
+// Values of the dialect setting.
+const (
+	NativeDialect   = "rainsql"
+	PostgresDialect = "postgres"
+)
 
 // LowPriority is the value of the priority setting that lets other queries run first.
 const LowPriority = "low"
@@ -62,6 +70,10 @@ func Check(name, value string) error {
 	case "priority":
 		if value != "normal" && value != LowPriority {
 			err = errors.New("must be normal or low")
+		}
+	case "dialect":
+		if value != NativeDialect && value != PostgresDialect {
+			err = errors.New("must be rainsql or postgres")
 		}
 	case "timezone":
 		err = expr.CheckZone(value)
