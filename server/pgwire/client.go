@@ -33,6 +33,7 @@ type client struct {
 	tx             transaction
 	skipping       bool // a message failed, so ignore messages until Sync
 	multiStatement bool // running a multi-statement query, which is an implicit transaction
+	writes         int  // number of statements that have written something
 	statements     map[string]*prepared
 	portals        map[string]*portal
 	// If a query's result columns differed from its plan, this map holds the actual columns, keyed

@@ -27,7 +27,7 @@ type copyColumn struct {
 func newCopyColumn(f types.Field, isBinary bool, zone string) (*copyColumn, error) {
 	c := &copyColumn{Field: f, isBinary: isBinary}
 	switch f.Type.Kind {
-	case types.String, types.Decimal:
+	case types.String, types.Decimal, types.Json:
 	case types.Bool, types.Bytes, types.List, types.Struct:
 		return c, nil
 	default:
@@ -39,7 +39,7 @@ func newCopyColumn(f types.Field, isBinary bool, zone string) (*copyColumn, erro
 	if f.Type.Kind == types.String {
 		return c, nil
 	}
-	cast, err := expr.NewCast(&expr.Column{T: types.STRING}, f.Type, false)
+	cast, err := expr.NewAssignment(&expr.Column{T: types.STRING}, f.Type)
 	if err != nil {
 		return nil, err
 	}
@@ -56,6 +56,12 @@ func (c *copyColumn) add(data []byte) error {
 	case c.texts != nil && c.isBinary && c.Type.Kind == types.Decimal:
 		digits, err := numericText(data)
 		c.texts.Append(digits)
+		return err
+	case c.texts != nil && c.isBinary && typeOf(c.Type).oid == oidJSONB:
+		v, err := readBinary(oidJSONB, data)
+		if err == nil {
+			c.texts.Append(v.Value.(string))
+		}
 		return err
 	case c.texts != nil:
 		c.texts.Append(string(data))

@@ -35,6 +35,9 @@ func (*copyIn) close() {}
 // execute implements action.
 func (q *copyIn) execute(ctx context.Context, _ delivery) (string, bool, error) {
 	c := q.client
+	if c.isReadOnly() {
+		return "", false, errReadOnly
+	}
 	if err := session.RequireWriter(ctx); err != nil {
 		return "", false, err
 	}
@@ -59,6 +62,9 @@ func (q *copyIn) execute(ctx context.Context, _ delivery) (string, bool, error) 
 	}
 	if err = done(err); err != nil {
 		return "", false, explain(err, nil)
+	}
+	if n > 0 {
+		c.writes++
 	}
 	return fmt.Sprint("COPY ", n), false, nil
 }

@@ -47,25 +47,41 @@ func (c *client) planCursor(w *words) (*plan, error) {
 	declared := *rows
 	declared.kind = kind{}
 	declared.begin = func(params []parameter) (action, error) {
-		return commandAction(func() (string, error) {
-			if c.tx.status == 'I' && !c.multiStatement && !p.holds {
-				return "", newError(noActiveTransaction,
-					"start a transaction with BEGIN, or declare the cursor WITH HOLD",
-					"DECLARE CURSOR can only be used in transaction blocks")
-			}
-			a, err := rows.begin(params)
-			if err != nil {
-				return "", err
-			}
-			opened := *p
-			opened.action, opened.plan = a, &plan{cursor: true}
-			if err := c.addPortal(name, &opened); err != nil {
-				return "", err
-			}
-			return "DECLARE CURSOR", nil
-		}), nil
+		a, err := rows.begin(params)
+		if err != nil {
+			return nil, err
+		}
+		opened := *p
+		opened.action, opened.plan = a, &plan{cursor: true}
+		return &declare{client: c, name: name, cursor: &opened}, nil
 	}
 	return &declared, nil
+}
+
+// declare is the action for DECLARE.
+type declare struct {
+	commandAction
+	client *client
+	name   string
+	cursor *portal
+}
+
+// execute implements action. It starts the query, so that the cursor does not see later writes.
+func (d *declare) execute(ctx context.Context, _ delivery) (string, bool, error) {
+	c := d.client
+	if c.tx.status == 'I' && !c.multiStatement && !d.cursor.holds {
+		return "", false, newError(noActiveTransaction,
+			"start a transaction with BEGIN, or declare the cursor WITH HOLD",
+			"DECLARE CURSOR can only be used in transaction blocks")
+	}
+	if err := c.addPortal(d.name, d.cursor); err != nil {
+		return "", false, err
+	}
+	if _, _, err := d.cursor.action.describe(ctx); err != nil {
+		c.closePortal(d.name)
+		return "", false, err
+	}
+	return "DECLARE CURSOR", false, nil
 }
 
 // findCursor returns the portal with the given name.

@@ -17,10 +17,12 @@ const (
 	protocolViolation        = "08P01"
 	featureNotSupported      = "0A000"
 	numericOutOfRange        = "22003"
+	datetimeOverflow         = "22008"
 	invalidParameterValue    = "22023"
 	invalidTextRepresents    = "22P02"
 	invalidBinaryRepresents  = "22P03"
 	activeTransaction        = "25001"
+	readOnlyTransaction      = "25006"
 	noActiveTransaction      = "25P01"
 	inFailedTransaction      = "25P02"
 	invalidStatementName     = "26000"
@@ -30,6 +32,7 @@ const (
 	invalidSavepoint         = "3B001"
 	syntaxError              = "42601"
 	undefinedObject          = "42704"
+	undefinedTable           = "42P01"
 	undefinedParameter       = "42P02"
 	duplicateCursor          = "42P03"
 	duplicateStatement       = "42P05"
@@ -38,6 +41,7 @@ const (
 	queryCanceled            = "57014"
 	adminShutdown            = "57P01"
 	internalError            = "XX000"
+	warningCode              = "01000"
 	successfulCompletionCode = "00000"
 )
 

@@ -2,6 +2,7 @@ package pgwire
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -104,8 +105,35 @@ func (c *client) parse(m *pgproto3.Parse) error {
 	if err := c.addStatement(m.Name, p); err != nil {
 		return err
 	}
+	if err := c.checkTables(p); err != nil {
+		c.removeStatement(m.Name)
+		return err
+	}
 	c.send(&pgproto3.ParseComplete{})
 	return nil
+}
+
+// checkTables returns an error if a new prepared statement names a table that does not exist. It
+// plans the statement only if the client is waiting for the response. Otherwise the Describe or
+// Execute that follows reports the error in the same round trip.
+func (c *client) checkTables(st *prepared) error {
+	if next, _ := c.in.Peek(min(1, c.in.Buffered())); len(next) > 0 && next[0] != 'S' && next[0] != 'H' {
+		return nil
+	}
+	if st.plan == nil || st.plan.text == nil {
+		return nil
+	}
+	ctx, done := c.work()
+	defer done()
+	_, _, err := c.inspect(ctx, st.plan.text, nil, st.oids)
+	e, ok := errors.AsType[*sqlError](err)
+	if !ok || e.code != undefinedTable || e.position == 0 {
+		return nil
+	}
+	if sent := []rune(st.plan.text.sent); e.position <= len(sent) && sent[e.position-1] == '$' {
+		return nil // the path is a parameter, which has no value yet
+	}
+	return err
 }
 
 func (c *client) addStatement(name string, p *prepared) error {

@@ -13,7 +13,6 @@ import (
 
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/expr"
-	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/types"
 )
 
@@ -46,6 +45,8 @@ func newParameter(oid uint32, format int16, data []byte) (parameter, error) {
 	switch {
 	case data == nil && oid == oidNumeric:
 		return parameter{value: expr.Null(types.DecimalOf(18, 3))}, nil
+	case data == nil && t.Equal(types.ListOf(anyNumeric)):
+		return parameter{value: expr.Null(types.ListOf(types.FLOAT))}, nil
 	case data == nil:
 		return parameter{value: &expr.Literal{T: t}}, nil // t is the NULL type if the OID is unknown
 	case format == 1:
@@ -68,26 +69,6 @@ func newParameter(oid uint32, format int16, data []byte) (parameter, error) {
 	return p, err
 }
 
-// elementOf returns the element type of an array type.
-func elementOf(oid uint32) (types.Type, bool) {
-	if _, ok := valueType(oid); ok {
-		return types.Type{}, false
-	}
-	for _, a := range arrays {
-		if a.array != oid {
-			continue
-		}
-		if t, ok := valueType(a.element); ok {
-			return t, true
-		}
-		if a.element == oidNumeric {
-			return types.FLOAT, true
-		}
-		return types.STRING, true
-	}
-	return types.Type{}, false
-}
-
 // constantText formats a numeric, boolean or string literal. It returns "" for other types.
 func constantText(l *expr.Literal) string {
 	switch v := l.Value.(type) {
@@ -107,11 +88,11 @@ func readText(s string, t types.Type) (*expr.Literal, error) {
 	}
 	switch t.Kind {
 	case types.List:
-		v, err := readArray(s, *t.Elem)
-		if err != nil {
-			return nil, err
+		return readArray(s, *t.Elem)
+	case types.Decimal:
+		if t.Equal(anyNumeric) {
+			return readNumber(s)
 		}
-		return &expr.Literal{Value: v, T: t}, nil
 	case types.String:
 		return expr.Constant(s), nil
 	case types.Bool:
@@ -125,7 +106,7 @@ func readText(s string, t types.Type) (*expr.Literal, error) {
 	case types.Bytes:
 		digits, ok := strings.CutPrefix(s, `\x`)
 		if !ok {
-			return &expr.Literal{Value: []byte(s), T: types.BYTES}, nil
+			return &expr.Literal{Value: unescapeBytes(s), T: types.BYTES}, nil
 		}
 		v, err := hex.DecodeString(digits)
 		if err != nil {
@@ -147,6 +128,24 @@ func readText(s string, t types.Type) (*expr.Literal, error) {
 	return nil, wrong()
 }
 
+// unescapeBytes decodes the escape format of bytea, in which \\ is a backslash and \ooo is a byte
+// in octal. Any other backslash is kept.
+func unescapeBytes(s string) []byte {
+	out := make([]byte, 0, len(s))
+	for i := 0; i < len(s); i++ {
+		c := s[i]
+		if c == '\\' && strings.HasPrefix(s[i+1:], `\`) {
+			i++
+		} else if c == '\\' && i+4 <= len(s) {
+			if n, err := strconv.ParseUint(s[i+1:i+4], 8, 8); err == nil {
+				c, i = byte(n), i+3
+			}
+		}
+		out = append(out, c)
+	}
+	return out
+}
+
 // hasZonedDay reports whether s is a date with a time zone, such as 2026-01-31 +01.
 func hasZonedDay(s string) bool {
 	day, zone, ok := strings.Cut(s, " ")
@@ -165,32 +164,6 @@ func readNumber(s string) (*expr.Literal, error) {
 		return readText(digits, types.FLOAT)
 	}
 	return &expr.Literal{Value: decimal128.FromBigInt(n), T: types.DecimalOf(max(precision, 1), len(fraction))}, nil
-}
-
-// readArray parses a one-dimensional array, such as {1,NULL,"a b"}.
-func readArray(s string, elem types.Type) ([]any, error) {
-	release, err := expr.HoldForList(strings.Count(s, ",")+1, types.ListOf(elem))
-	if err != nil {
-		return nil, err
-	}
-	defer release()
-	elements, ok := text.ParseArray(s)
-	if !ok {
-		return nil, newError(invalidTextRepresents, "write arrays as {1,2}; only one dimension is supported",
-			"malformed array literal: %q", s)
-	}
-	list := make([]any, len(elements))
-	for i, element := range elements {
-		if element == nil {
-			continue
-		}
-		v, err := readText(*element, elem)
-		if err != nil {
-			return nil, err
-		}
-		list[i] = v.Value
-	}
-	return list, nil
 }
 
 // readBinary decodes a value in PostgreSQL's binary format.
@@ -218,15 +191,27 @@ func readBinary(oid uint32, data []byte) (*expr.Literal, error) {
 	case oidFloat8:
 		return &expr.Literal{Value: math.Float64frombits(network.Uint64(data)), T: t}, nil
 	case oidDate:
-		return &expr.Literal{Value: arrow.Date32(int32(network.Uint32(data)) + epochDays), T: t}, nil
+		day := int32(network.Uint32(data))
+		switch {
+		case day == math.MaxInt32, day == math.MinInt32: // infinite, as in DuckDB's Parquet files
+			return &expr.Literal{Value: arrow.Date32(max(day, -math.MaxInt32)), T: t}, nil
+		case day >= math.MaxInt32-epochDays:
+			return nil, newError(datetimeOverflow, "", "date out of range")
+		}
+		return &expr.Literal{Value: arrow.Date32(day + epochDays), T: t}, nil
 	case oidTimestamp, oidTimestamptz:
 		at := int64(network.Uint64(data))
-		if at == math.MaxInt64 || at == math.MinInt64 {
-			return nil, newError(featureNotSupported, "use a date in the distant past or future",
-				"infinite timestamps are not supported as parameters")
+		switch {
+		case at == math.MaxInt64, at == math.MinInt64:
+			return &expr.Literal{Value: arrow.Timestamp(max(at, -math.MaxInt64)), T: t}, nil
+		case at >= math.MaxInt64-epochMicros:
+			return nil, newError(datetimeOverflow, "", "timestamp out of range")
 		}
 		return &expr.Literal{Value: arrow.Timestamp(at + epochMicros), T: t}, nil
 	case oidInterval:
+		if micros := int64(network.Uint64(data)); micros > math.MaxInt64/1000 || micros < math.MinInt64/1000 {
+			return nil, newError(datetimeOverflow, "", "interval out of range")
+		}
 		return &expr.Literal{Value: arrow.MonthDayNanoInterval{
 			Months: int32(network.Uint32(data[12:])), Days: int32(network.Uint32(data[8:])),
 			Nanoseconds: int64(network.Uint64(data)) * 1000,
@@ -267,58 +252,6 @@ func binarySize(oid uint32) int {
 }
 
 var errWrongBinary = newError(invalidBinaryRepresents, "", "incorrect binary data format")
-
-func readBinaryArray(data []byte, elem types.Type) (*expr.Literal, error) {
-	if len(data) < 12 {
-		return nil, errWrongBinary
-	}
-	out := &expr.Literal{Value: []any{}, T: types.ListOf(elem)}
-	dimensions, oid := network.Uint32(data), network.Uint32(data[8:])
-	if dimensions == 0 {
-		return out, nil
-	}
-	if dimensions != 1 || len(data) < 20 {
-		return nil, errWrongBinary
-	}
-	n := int(network.Uint32(data[12:]))
-	data = data[20:]
-	if n > len(data)/4 {
-		return nil, errWrongBinary
-	}
-	release, err := expr.HoldForList(n, out.T)
-	if err != nil {
-		return nil, err
-	}
-	defer release()
-	list := make([]any, n)
-	for i := range list {
-		if len(data) < 4 {
-			return nil, errWrongBinary
-		}
-		size := int(int32(network.Uint32(data)))
-		data = data[4:]
-		if size < 0 {
-			continue
-		}
-		if size > len(data) {
-			return nil, errWrongBinary
-		}
-		v, err := readBinary(oid, data[:size])
-		if err != nil {
-			return nil, err
-		}
-		if x, ok := v.Value.(decimal128.Num); ok {
-			// Parse the decimal text instead of calling ToFloat64, which divides by a power of ten
-			// and does not always return the nearest FLOAT.
-			if v.Value, err = strconv.ParseFloat(x.BigInt().String()+"e-"+strconv.Itoa(v.T.Scale), 64); err != nil {
-				return nil, err
-			}
-		}
-		list[i], data = v.Value, data[size:]
-	}
-	out.Value = list
-	return out, nil
-}
 
 // readBinaryNumeric decodes a binary numeric, which may be NaN or infinite.
 func readBinaryNumeric(data []byte) (*expr.Literal, error) {

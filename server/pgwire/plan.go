@@ -2,6 +2,7 @@ package pgwire
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -76,12 +77,29 @@ func (c *client) runText(text string) error {
 	if len(list) == 0 {
 		c.send(&pgproto3.EmptyQueryResponse{})
 	}
+	if err := c.checkSyntax(list); err != nil {
+		return err
+	}
 	c.closePortal("")
 	c.multiStatement = len(list) > 1
 	defer func() { c.multiStatement = false }()
 	for _, st := range list {
 		if err := c.runStatement(st); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// checkSyntax returns the first syntax error in a query of several statements, so that none of them
+// runs. EXECUTE is not checked, because it depends on the statements before it.
+func (c *client) checkSyntax(list []*statement) error {
+	for _, st := range list[min(1, len(list)):] {
+		if w := (&words{statement: st}); !w.is("EXECUTE") {
+			_, err := c.plan(w)
+			if e, ok := errors.AsType[*sqlError](err); ok && e.code == syntaxError {
+				return err
+			}
 		}
 	}
 	return nil
@@ -167,7 +185,7 @@ func (t *tableAction) execute(ctx context.Context, to delivery) (string, bool, e
 func (*tableAction) close() {}
 
 // engineListings lists the SHOW targets that the engine handles.
-var engineListings = []string{"FILES", "NODES", "JOBS", "TASKS", "FUNCTIONS", "SETTINGS"}
+var engineListings = []string{"TABLES", "FILES", "NODES", "JOBS", "TASKS", "FUNCTIONS", "SETTINGS"}
 
 // planShow plans SHOW for a setting. Other forms of SHOW are left to the engine.
 func (c *client) planShow(w *words) (*plan, error) {

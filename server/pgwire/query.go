@@ -53,6 +53,7 @@ type kind struct {
 	counted bool   // the tag includes the row count
 	rows    bool
 	pure    bool // the statement has no side effects, so it can start before Execute
+	writes  bool // the statement changes files, tables, views or jobs
 	defines bool // the statement changes session state that later statements use
 }
 
@@ -81,9 +82,9 @@ func (c *client) kindOf(w *words, q *engineText) (kind, error) {
 		for _, v := range body.Verbs {
 			switch v.(type) {
 			case *ast.Into, *ast.Insert:
-				k.rows, k.pure = false, false
+				k.rows, k.pure, k.writes = false, false, true
 			case *ast.Tee:
-				k.pure = false
+				k.pure, k.writes = false, true
 			}
 		}
 		switch {
@@ -98,8 +99,10 @@ func (c *client) kindOf(w *words, q *engineText) (kind, error) {
 		k.rows, k.pure = true, !body.Analyze
 	case *ast.Describe, *ast.Show, *ast.Summarize:
 		k.rows, k.pure = true, true
-	default:
+	case *ast.Let, *ast.CreateFunction, *ast.Setting, *ast.CreateIndex, *ast.CreateSchema:
 		k.defines = true
+	default:
+		k.defines, k.writes = true, true
 	}
 	return k, nil
 }
@@ -178,6 +181,9 @@ func (q *query) execute(ctx context.Context, to delivery) (string, bool, error) 
 // finish sends the statement's notices, saves its session state, and returns its command tag.
 func (q *query) finish(rows int64) (string, bool, error) {
 	q.client.sendNotices(q.result)
+	if q.kind.writes {
+		q.client.writes++
+	}
 	if q.kind.defines {
 		if err := q.client.definitions.Grow(session.DefinitionMemory(q.text.sql)); err != nil {
 			return "", false, err
@@ -315,13 +321,17 @@ func (c *client) sendRows(
 }
 
 func (c *client) sendNotices(r *result) {
-	list := r.TakeNotices()
-	if level, _ := c.setting("client_min_messages"); level == "warning" || level == "error" {
-		return
-	}
-	for _, text := range list {
-		c.send(
-			(*pgproto3.NoticeResponse)((&sqlError{code: successfulCompletionCode, message: text}).response("NOTICE")))
+	level, _ := c.setting("client_min_messages")
+	for _, text := range r.TakeNotices() {
+		warning, isWarning := strings.CutPrefix(text, "warning: ")
+		switch {
+		case level == "error":
+		case isWarning:
+			c.warn(warningCode, warning)
+		case level != "warning":
+			notice := &sqlError{code: successfulCompletionCode, message: text}
+			c.send((*pgproto3.NoticeResponse)(notice.response("NOTICE")))
+		}
 	}
 }
 

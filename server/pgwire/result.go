@@ -11,13 +11,14 @@ import (
 // A result is a statement that is running in the engine.
 type result struct {
 	*session.Cursor
-	text  *engineText
-	state engine.SessionState // valid after the statement ends
+	text     *engineText
+	state    engine.SessionState // valid after the statement ends
+	readOnly bool                // the statement runs in a read-only transaction
 }
 
 // run starts a statement.
 func (c *client) run(text *engineText, params []parameter) *result {
-	r, state, identity := &result{text: text}, c.state, c.identity()
+	r, state, identity := &result{text: text, readOnly: c.isReadOnly()}, c.state, c.identity()
 	options := session.CursorOptions{Memory: c.budget, SplitText: true}
 	r.Cursor = session.StartCursor(c.ctx, options, func(ctx context.Context, h engine.Handler) (err error) {
 		s, done, err := c.server.access.Open(ctx)
@@ -26,6 +27,9 @@ func (c *client) run(text *engineText, params []parameter) *result {
 		}
 		defer func() { err = done(err) }()
 		s.ReserveStdin() // clients must not read the server's standard input
+		if r.readOnly {
+			s.ForbidChanges("the transaction is read-only")
+		}
 		s.SetState(state)
 		s.SetPostgresClient(identity)
 		text.set(s, params)
@@ -40,6 +44,9 @@ func (c *client) run(text *engineText, params []parameter) *result {
 func (r *result) explain(err error) error {
 	if err == nil || errors.As(err, new(*lostError)) {
 		return err
+	}
+	if r.readOnly && errors.Is(err, engine.ErrRestricted) {
+		return errReadOnly
 	}
 	return explain(err, r.text)
 }

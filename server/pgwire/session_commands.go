@@ -160,11 +160,7 @@ func (c *client) setModes(w *words, isDefault bool) (func() (string, error), err
 	return func() (string, error) {
 		for name, value := range modes {
 			if !isDefault {
-				c.tx.modes = maps.Clone(c.tx.modes)
-				if c.tx.modes == nil {
-					c.tx.modes = settings{}
-				}
-				c.tx.modes[name] = value
+				c.setMode(name, value)
 			} else if err := c.change("default_"+name, value, false); err != nil {
 				return "", err
 			}

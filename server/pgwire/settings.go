@@ -15,6 +15,7 @@ import (
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/engine/pgcatalog"
 	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
@@ -23,7 +24,7 @@ const Version = "15.18"
 
 // defaults returns the default values of the PostgreSQL settings that clients query. Clients can
 // change any setting that is not read-only (see the "fixed" list), but only rainsql's own settings,
-// TimeZone and statement_timeout have an effect.
+// TimeZone, statement_timeout and the read-only modes have an effect.
 var defaults = sync.OnceValue(func() map[string]string {
 	return map[string]string{
 		"application_name": "", "bytea_output": "hex", "client_encoding": "UTF8", "client_min_messages": "notice",
@@ -132,6 +133,9 @@ func (c *client) change(name, value string, reset bool) error {
 		return err
 	}
 	c.state, c.settings = state, changed
+	if !reset && strings.HasPrefix(name, "transaction_") {
+		c.setMode(name, changed[name])
+	}
 	if after, _ := c.setting(name); after != before {
 		c.report(name)
 	}
@@ -200,6 +204,15 @@ func checkValue(name, value string) (string, error) {
 		return "ISO, MDY", nil
 	case "standard_conforming_strings":
 		return only("on", "true", "1", "yes")
+	case "transaction_read_only", "default_transaction_read_only":
+		on, err := readText(value, types.BOOL)
+		if err != nil {
+			return "", newError(invalidParameterValue, "", "parameter %q requires a Boolean value", name)
+		}
+		if on.Value == true {
+			return "on", nil
+		}
+		return "off", nil
 	case "intervalstyle":
 		return only("postgres")
 	case "bytea_output":

@@ -12,6 +12,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"github.com/rainsql/rainsql/planner/setting"
 	"github.com/rainsql/rainsql/server/session"
 )
 
@@ -170,11 +171,18 @@ func (c *client) askPassword(user string) (string, error) {
 	return answer.Password, nil
 }
 
+// postgresDatabase is the name of the database that selects the PostgreSQL dialect. All database
+// names refer to the same tables.
+const postgresDatabase = "rainsql_pg"
+
 // applyStartup applies the settings in the startup message. An invalid setting causes only a
 // warning, since many clients send settings that the user cannot change.
 func (c *client) applyStartup(wanted map[string]string) error {
 	all := map[string]string{"session_authorization": wanted["user"]}
 	c.database = cmp.Or(wanted["database"], wanted["user"])
+	if c.database == postgresDatabase {
+		all["dialect"] = setting.PostgresDialect
+	}
 	for name, value := range readOptions(wanted["options"]) {
 		all[name] = value
 	}
@@ -190,7 +198,9 @@ func (c *client) applyStartup(wanted map[string]string) error {
 		}
 	}
 	c.initial = maps.Clone(c.settings)
-	c.initial["timezone"] = c.state.Setting("timezone")
+	for _, s := range setting.All() {
+		c.initial[s.Name] = c.state.Setting(s.Name)
+	}
 	return nil
 }
 

@@ -55,7 +55,7 @@ func textEncoder(column arrow.Array, t types.Type, zone *text.Zone) encoder {
 	case *array.StringView:
 		return func(dst []byte, i int) []byte { return append(dst, a.Value(i)...) }
 	case array.ListLike:
-		if t.Catalog != "" {
+		if strings.HasSuffix(t.Catalog, "vector") {
 			return vectorTextEncoder(a)
 		}
 		if !t.Elem.IsNested() {

@@ -1,19 +1,21 @@
 package pgwire
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/rainsql/rainsql/engine"
+	"github.com/rainsql/rainsql/internal/human"
 )
 
 // transaction is the state of a transaction block. Statements take effect immediately, so a
 // rollback restores only settings and definitions.
 type transaction struct {
 	status byte     // 'I' if idle, 'T' if open, 'E' if failed
-	modes  settings // modes set by BEGIN, which affect only SHOW
+	modes  settings // modes set by BEGIN; only READ ONLY has an effect
 	before savepoint
 	saved  []savepoint
 }
@@ -23,12 +25,19 @@ type savepoint struct {
 	name     string
 	state    engine.SessionState
 	settings settings
+	writes   int // value of client.writes
 }
 
-func (c *client) savepoint(name string) savepoint { return savepoint{name, c.state, c.settings} }
+func (c *client) savepoint(name string) savepoint {
+	return savepoint{name, c.state, c.settings, c.writes}
+}
 
 // restore rolls back to a savepoint and reports any changed settings to the client.
 func (c *client) restore(s savepoint) {
+	if n := c.writes - s.writes; n > 0 {
+		c.warn(warningCode, "ROLLBACK cannot undo writes: the changes of "+human.Count(int64(n), "statement")+" remain")
+		c.writes = s.writes
+	}
 	before := make([]string, len(reported))
 	for i, name := range reported {
 		before[i], _ = c.setting(strings.ToLower(name))
@@ -139,11 +148,31 @@ func (c *client) end(keep, chain bool) func() (string, error) {
 		for _, p := range c.portals {
 			p.isNew = false
 		}
+		modes := c.tx.modes
 		if c.tx = (transaction{status: 'I'}); chain {
-			c.tx = transaction{status: 'T', before: c.savepoint("")}
+			c.tx = transaction{status: 'T', modes: modes, before: c.savepoint("")}
 		}
 		return tag, nil
 	}
+}
+
+// isReadOnly reports whether the current transaction, explicit or implicit, forbids writes.
+func (c *client) isReadOnly() bool {
+	value, _ := c.setting("transaction_read_only")
+	return value == "on"
+}
+
+var errReadOnly = newError(readOnlyTransaction, "", "cannot write in a read-only transaction")
+
+// setMode changes a mode of the current transaction. Outside a transaction block, it has no effect.
+func (c *client) setMode(name, value string) {
+	if c.tx.status == 'I' {
+		return
+	}
+	modes := settings{}
+	maps.Copy(modes, c.tx.modes)
+	modes[name] = value
+	c.tx.modes = modes
 }
 
 func (c *client) findSavepoint(what, name string) (int, error) {
