@@ -10,8 +10,8 @@ import (
 )
 
 // networkFunctions returns the functions for the URLs and IP addresses in logs. Logs often hold
-// malformed values, so these give NULL. A malformed subnet is an error, because it is usually part
-// of the query.
+// malformed values, so these functions return NULL for them. A malformed subnet is an error,
+// because it is usually part of the query.
 func networkFunctions() []*Entry {
 	part := func(name, description, result string, of func(urlParts) string) *Entry {
 		name = "url_extract_" + name
@@ -59,7 +59,7 @@ type urlParts struct{ scheme, host, port, path, query, fragment string }
 func splitURL(s string) (u urlParts) {
 	s, u.fragment, _ = strings.Cut(s, "#")
 	s, u.query, _ = strings.Cut(s, "?")
-	if i := strings.IndexAny(s, ":/"); i > 0 && s[i] == ':' {
+	if i := strings.IndexAny(s, ":/"); i > 0 && s[i] == ':' && s[0]|0x20 >= 'a' && s[0]|0x20 <= 'z' {
 		u.scheme, s = s[:i], s[i+1:]
 	}
 	authority, ok := strings.CutPrefix(s, "//")
@@ -128,7 +128,7 @@ func ipInSubnet(s, subnet string) (bool, error) {
 		return false, fmt.Errorf("'%s' is not a subnet such as 10.0.0.0/8", subnet)
 	}
 	a, err := parseAddress(s)
-	return p.Contains(a), err
+	return p.Contains(a) || p.Addr().Is4In6() && p.Contains(netip.AddrFrom16(a.As16())), err
 }
 
 // ipSubnet limits the prefix length to the length of the address, so that one query can handle both

@@ -92,7 +92,7 @@ func (b *exprBinder) bindFunction(c *ast.Call) expr.Expr {
 	if b.a.outerAggregates.owner[c] != nil {
 		return b.bindOuterAggregate(c)
 	}
-	if m := b.a.env.macros.get(name); m != nil && b.arguments == nil {
+	if m := b.a.env.macros.get(name); m != nil && b.arguments == nil && (c.Schema == nil || !expr.IsReplaceable(name)) {
 		return b.expandMacro(c, m)
 	}
 	if c.NoNulls {

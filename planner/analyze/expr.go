@@ -330,6 +330,10 @@ func (b *exprBinder) bindOperator(e *ast.Binary, fn string) expr.Expr {
 	if !ok {
 		return nil
 	}
+	if e.Op == "&&" && args[0].Type().Kind == types.Bool {
+		b.a.errorf(e.OpAt, "write AND", "&& tests whether two lists overlap")
+		return nil
+	}
 	for i, x := range args { // allow array literals, as in l = '{1,2}'
 		if list, is := b.castWrittenValue(&ast.Cast{Span: e.Span, X: e}, x, args[1-i].Type()); is && list != nil {
 			args[i] = list
@@ -443,6 +447,9 @@ func (b *exprBinder) bindCast(e *ast.Cast) expr.Expr {
 		return nil
 	}
 	if b.a.isAnyNumeric(e.Type, x.Type()) {
+		if x.Type().IsInt() && b.a.env.dialect == postgresDialect { // the cast prevents integer division
+			return mustCast(x, types.DecimalOf(19, 0))
+		}
 		return x
 	}
 	if out, ok := b.castOID(e, x, t); ok {

@@ -39,8 +39,8 @@ func (e *Env) SetDialect(name string) {
 	}
 }
 
-// postgresViewHeader is the first line of a view that was created in the PostgreSQL dialect.
-const postgresViewHeader = "-- dialect: postgres\n"
+// postgresViewHeader starts the text of a view that was created in the PostgreSQL dialect.
+const postgresViewHeader = "/* dialect: postgres */ "
 
 // usesPostgresNames reports whether type names and column names follow PostgreSQL. They do for all
 // clients of its protocol, in either dialect.
@@ -71,6 +71,13 @@ func isNumber(x expr.Expr) bool   { return x.Type().IsNumeric() }
 func isFloating(x expr.Expr) bool { return x.Type().IsFloat() }
 func hasClock(x expr.Expr) bool   { return x.Type().HasClock() }
 
+// isUntyped reports whether x is a string constant or a parameter without a type, which PostgreSQL
+// converts to the type of the other operand.
+func isUntyped(x expr.Expr) bool {
+	_, isConstant := x.(*expr.Literal)
+	return x.Type().Kind == types.Null || isConstant && x.Type().Kind == types.String
+}
+
 func isKind(kind types.Kind) func(expr.Expr) bool {
 	return func(x expr.Expr) bool { return x.Type().Kind == kind }
 }
@@ -90,14 +97,15 @@ func isWord(words ...string) func(expr.Expr) bool {
 // castToText is the key of postgresOverrides for casts to a string.
 const castToText = "::text"
 
-// postgresOverrides lists, by name, the operators and functions that have another meaning in the
-// PostgreSQL dialect. The first override that matches applies.
+// postgresOverrides lists, by name, the operators and functions that have a different meaning in
+// the PostgreSQL dialect. The first override that matches applies.
 func postgresOverrides(name string) []override {
 	isDate, isInterval, isString := isKind(types.Date), isKind(types.Interval), isKind(types.String)
 	switch name {
 	case "/":
 		return []override{
 			overrideOf("$1 // $2", isInteger, isInteger),
+			overrideOf("$1 // $2::BIGINT", isInteger, isUntyped), overrideOf("$1::BIGINT // $2", isUntyped, isInteger),
 			overrideOf("checked_divide($1, $2)", isNumber, isNumber),
 		}
 	case "+":
@@ -107,7 +115,18 @@ func postgresOverrides(name string) []override {
 	case "-":
 		return []override{overrideOf("$1::DATETIME - $2", isDate, isInterval)}
 	case "round":
-		return []override{overrideOf("round_even($1)", isFloating)}
+		return []override{
+			overrideOf("round_even($1)", isFloating), overrideOf("$1::DECIMAL(19,0)", isInteger),
+			overrideOf("round($1::DECIMAL(19,0), $2)", isInteger, isInteger),
+		}
+	// In PostgreSQL, these never return an integer, so dividing their results keeps the fraction.
+	case "ceil", "ceiling", "floor", "trunc":
+		return []override{
+			overrideOf("$1::DECIMAL(19,0)", isInteger),
+			overrideOf(name+"($1::DECIMAL(19,0), $2)", isInteger, isInteger),
+		}
+	case "sign", "factorial":
+		return []override{overrideOf(name+"($1)::DECIMAL(19,0)", isNumber)}
 	case "to_hex":
 		return []override{
 			overrideOf("lower(hex($1::BIGINT & 4294967295))", isKind(types.Int32)),
@@ -124,6 +143,7 @@ func postgresOverrides(name string) []override {
 			overrideOf("date_part('microsecond', $2) / 1000000", isSecond, isAny),
 			overrideOf("date_part('microsecond', $2) / 1000", isMilli, isAny),
 			overrideOf("epoch($2::DATETIME)", isWord("epoch"), isDate),
+			overrideOf("date_part($1, $2)::FLOAT", isAny, isAny),
 		}
 	case "date_trunc":
 		return []override{overrideOf("date_trunc($1, $2::TIMESTAMPTZ)", isAny, isDate)}
@@ -139,19 +159,29 @@ func postgresOverrides(name string) []override {
 			overrideOf("$1::DATETIME::STRING || strftime($1, '%z')", isKind(types.Timestamp)),
 			overrideOf(`CASE $1::STRING WHEN 'inf' THEN 'Infinity' WHEN '-inf' THEN '-Infinity' WHEN 'nan' THEN 'NaN'
 				ELSE regexp_replace($1::STRING, '\.0$', '') END`, isFloating),
+			overrideOf(`'\x' || lower(hex($1))`, isKind(types.Bytes)),
 			overrideOf(`regexp_replace($1::STRING, ' month', ' mon')`, isInterval),
 		}
 	}
 	return nil
 }
 
-// overrideCall binds a call that has another meaning in the current dialect. ok is false if it has
-// its native meaning.
+// overrideCall binds a call that has a different meaning in the current dialect. ok is false if it
+// has its native meaning. The arguments of a concatenation may be replaced in either case.
 func (b *exprBinder) overrideCall(at ast.Expr, name string, args []expr.Expr) (x expr.Expr, ok bool) {
 	if b.a.env.dialect != postgresDialect || b.arguments != nil {
 		return nil, false
 	}
-	for _, o := range postgresOverrides(strings.ToLower(name)) {
+	name = strings.ToLower(name)
+	if name == "concat" || name == "||" && slices.ContainsFunc(args, isKind(types.String)) &&
+		!slices.ContainsFunc(args, isKind(types.Bytes)) {
+		for i := range args {
+			if text, _ := b.overrideCall(at, castToText, args[i:i+1]); text != nil {
+				args[i] = text
+			}
+		}
+	}
+	for _, o := range postgresOverrides(name) {
 		if slices.EqualFunc(o.parameters, args, func(accepts func(expr.Expr) bool, x expr.Expr) bool {
 			return accepts(x)
 		}) {
@@ -162,10 +192,11 @@ func (b *exprBinder) overrideCall(at ast.Expr, name string, args []expr.Expr) (x
 }
 
 // overrideCastToText binds a cast to a string type in the PostgreSQL dialect, which formats some
-// types differently and truncates the result to the declared length. ok is false for other casts.
+// types differently and truncates the result to the declared length. ok is false for other casts,
+// including those to STRING, a name that PostgreSQL does not have and that generated casts use.
 func (b *exprBinder) overrideCastToText(e *ast.Cast, x expr.Expr, to types.Type) (out expr.Expr, ok bool) {
 	if b.a.env.dialect != postgresDialect || b.arguments != nil || to.Kind != types.String ||
-		x.Type().Catalog != "" || to.Catalog != "" {
+		e.Type.Text == "STRING" || x.Type().Catalog != "" || to.Catalog != "" {
 		return nil, false
 	}
 	if t := x.Type(); t.Kind == types.List && !t.Elem.IsNested() {
@@ -190,16 +221,34 @@ func (b *exprBinder) overrideCastToText(e *ast.Cast, x expr.Expr, to types.Type)
 	return expr.MustCall("left", out, expr.Constant(length)), true
 }
 
-// overrideAggregateArguments makes the sum of a BIGINT column a DECIMAL in the PostgreSQL dialect,
-// so that dividing it keeps the fraction. Other integer expressions are left alone: they have 64
-// bits here, but usually 32 in PostgreSQL, where their sum is an integer.
+// overrideAggregateArguments makes the sum of BIGINT values a DECIMAL in the PostgreSQL dialect, so
+// that dividing it keeps the fraction.
 func (a *Analyzer) overrideAggregateArguments(c *ast.Call, args []expr.Expr) {
 	if a.env.dialect != postgresDialect || !strings.EqualFold(c.Name.Text, "sum") || len(args) != 1 ||
 		!args[0].Type().Equal(types.INT) {
 		return
 	}
-	switch ast.Unparen(c.Args[0]).(type) {
-	case *ast.Ref, *ast.Field, *ast.Cast:
+	if _, isCast := ast.Unparen(c.Args[0]).(*ast.Cast); isCast || isBigint(args[0]) {
 		args[0] = mustCast(args[0], types.DecimalOf(19, 0))
 	}
+}
+
+// isBigint reports whether an integer expression has 64 bits in PostgreSQL. Here, constants and
+// computed integers always have 64 bits.
+func isBigint(x expr.Expr) bool {
+	switch x := x.(type) {
+	case *expr.Literal:
+		n, _ := x.Value.(int64)
+		return n != int64(int32(n))
+	case *expr.Cast:
+		if x.Arg.Type().IsInt() {
+			return isBigint(x.Arg)
+		}
+	case *expr.Call:
+		return x.T.IsInt() && slices.ContainsFunc(x.Args, isBigint)
+	case *expr.Case:
+		return x.Else != nil && isBigint(x.Else) ||
+			slices.ContainsFunc(x.Whens, func(w expr.When) bool { return isBigint(w.Then) })
+	}
+	return x.Type().Equal(types.INT)
 }

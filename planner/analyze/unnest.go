@@ -103,7 +103,11 @@ func (a *Analyzer) rowFunction(name string, args []ast.Expr) ast.Expr {
 	case "generate_series", "range":
 		return call(name, args...)
 	case "regexp_split_to_table":
-		return call("regexp_split_to_array", args...)
+		if a.env.macros.get(name) == nil {
+			split := call("regexp_split_to_array", args...).(*ast.Call)
+			split.Schema = &ast.Name{Span: at, Text: "pg_catalog"}
+			return split
+		}
 	case "generate_subscripts":
 		return call("generate_series", &ast.NumberLit{Span: at, Text: "1"}, call("len", args[0]))
 	case "_pg_expandarray":

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/alecthomas/participle/v2/lexer"
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
 
@@ -23,18 +24,42 @@ type template struct {
 type placeholder struct {
 	index int    // index of the parameter value
 	name  string // "" if unnamed
-	// afterBy is set if BY precedes the placeholder. An integer could then be read as the position
-	// of a column.
-	afterBy bool
+	// startsKey is set if the placeholder starts a key after BY. An integer would then be read as
+	// the position of a column.
+	startsKey bool
 }
 
 // text returns the text that replaces the placeholder.
 func (p placeholder) text(literals []string) string {
 	text := literals[p.index]
-	if _, err := strconv.ParseInt(text, 10, 64); p.afterBy && err == nil {
+	if _, err := strconv.ParseInt(text, 10, 64); p.startsKey && err == nil {
 		return "CAST(" + text + " AS BIGINT)"
 	}
 	return text
+}
+
+// A keyFinder finds the tokens that start the keys of GROUP BY and ORDER BY.
+type keyFinder struct {
+	depth  int   // number of open parentheses
+	lists  []int // depths of the enclosing key lists
+	isNext bool
+}
+
+// startsKey must be called for each token in order.
+func (f *keyFinder) startsKey(t lexer.Token) bool {
+	starts, inList := f.isNext, len(f.lists) > 0 && f.lists[len(f.lists)-1] == f.depth
+	f.isNext = lex.WordOf(t) == "BY" || inList && t.Value == ","
+	switch {
+	case f.isNext && !inList:
+		f.lists = append(f.lists, f.depth)
+	case t.Value == "(":
+		f.depth++
+	case t.Value == ")":
+		if f.depth--; inList {
+			f.lists = f.lists[:len(f.lists)-1]
+		}
+	}
+	return starts
 }
 
 // maxParameterNumber is the largest n allowed in $n.
@@ -51,17 +76,18 @@ const maxBoundBytes = 4 * maxRequestBytes
 func parseTemplate(text string) (template, error) {
 	var t template
 	named := map[string]int{}
-	from, afterBy := 0, false
+	from := 0
+	var keys keyFinder
 	for token := range session.Tokens(text) {
 		at := token.Pos.Offset
-		afterBy = afterBy || lex.WordOf(token) == "BY"
+		startsKey := keys.startsKey(token)
 		if token.Type != lex.Param || text[at] != '?' && text[at] != '$' {
 			continue
 		}
 		if len(t.placeholders) == maxPlaceholders {
 			return t, invalid("a statement can have at most %d placeholders", maxPlaceholders)
 		}
-		p := placeholder{index: t.values, afterBy: afterBy}
+		p := placeholder{index: t.values, startsKey: startsKey}
 		end := at + 1
 		if text[at] == '$' {
 			for end < len(text) && (text[end] == '_' || text[end]|0x20 >= 'a' && text[end]|0x20 <= 'z' ||

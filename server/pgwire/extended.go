@@ -120,8 +120,8 @@ func (c *client) checkTables(st *prepared) error {
 	if next, _ := c.in.Peek(min(1, c.in.Buffered())); len(next) > 0 && next[0] != 'S' && next[0] != 'H' {
 		return nil
 	}
-	if st.plan == nil || st.plan.text == nil {
-		return nil
+	if st.plan == nil || !st.plan.kind.rows && st.plan.kind.tag != "INSERT 0" {
+		return nil // PostgreSQL also resolves the names in other statements only when they run
 	}
 	ctx, done := c.work()
 	defer done()

@@ -46,7 +46,7 @@ func newParameter(oid uint32, format int16, data []byte) (parameter, error) {
 	case data == nil && oid == oidNumeric:
 		return parameter{value: expr.Null(types.DecimalOf(18, 3))}, nil
 	case data == nil && t.Equal(types.ListOf(anyNumeric)):
-		return parameter{value: expr.Null(types.ListOf(types.FLOAT))}, nil
+		return parameter{value: expr.Null(types.ListOf(types.DecimalOf(18, 3)))}, nil
 	case data == nil:
 		return parameter{value: &expr.Literal{T: t}}, nil // t is the NULL type if the OID is unknown
 	case format == 1:
@@ -88,7 +88,9 @@ func readText(s string, t types.Type) (*expr.Literal, error) {
 	}
 	switch t.Kind {
 	case types.List:
-		return readArray(s, *t.Elem)
+		if !strings.HasPrefix(s, "[") || t.Elem.Equal(anyNumeric) {
+			return readArray(s, *t.Elem)
+		} // otherwise the cast below parses JSON
 	case types.Decimal:
 		if t.Equal(anyNumeric) {
 			return readNumber(s)
@@ -192,20 +194,14 @@ func readBinary(oid uint32, data []byte) (*expr.Literal, error) {
 		return &expr.Literal{Value: math.Float64frombits(network.Uint64(data)), T: t}, nil
 	case oidDate:
 		day := int32(network.Uint32(data))
-		switch {
-		case day == math.MaxInt32, day == math.MinInt32: // infinite, as in DuckDB's Parquet files
-			return &expr.Literal{Value: arrow.Date32(max(day, -math.MaxInt32)), T: t}, nil
-		case day >= math.MaxInt32-epochDays:
-			return nil, newError(datetimeOverflow, "", "date out of range")
+		if day >= math.MaxInt32-epochDays || day == math.MinInt32 {
+			return nil, errInfinite
 		}
 		return &expr.Literal{Value: arrow.Date32(day + epochDays), T: t}, nil
 	case oidTimestamp, oidTimestamptz:
 		at := int64(network.Uint64(data))
-		switch {
-		case at == math.MaxInt64, at == math.MinInt64:
-			return &expr.Literal{Value: arrow.Timestamp(max(at, -math.MaxInt64)), T: t}, nil
-		case at >= math.MaxInt64-epochMicros:
-			return nil, newError(datetimeOverflow, "", "timestamp out of range")
+		if at >= math.MaxInt64-epochMicros || at == math.MinInt64 {
+			return nil, errInfinite
 		}
 		return &expr.Literal{Value: arrow.Timestamp(at + epochMicros), T: t}, nil
 	case oidInterval:
@@ -250,6 +246,9 @@ func binarySize(oid uint32) int {
 	}
 	return 0
 }
+
+var errInfinite = newError(featureNotSupported, "use a date in the distant past or future",
+	"infinite dates and timestamps are not supported as parameters")
 
 var errWrongBinary = newError(invalidBinaryRepresents, "", "incorrect binary data format")
 

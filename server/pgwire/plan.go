@@ -82,7 +82,11 @@ func (c *client) runText(text string) error {
 	}
 	c.closePortal("")
 	c.multiStatement = len(list) > 1
-	defer func() { c.multiStatement = false }()
+	defer func() {
+		if c.multiStatement = false; c.tx.status == 'I' {
+			c.tx.modes = nil
+		}
+	}()
 	for _, st := range list {
 		if err := c.runStatement(st); err != nil {
 			return err

@@ -102,7 +102,7 @@ func (c *client) kindOf(w *words, q *engineText) (kind, error) {
 	case *ast.Let, *ast.CreateFunction, *ast.Setting, *ast.CreateIndex, *ast.CreateSchema:
 		k.defines = true
 	default:
-		k.defines, k.writes = true, true
+		k.defines, k.writes = true, k.tag != "DROP FUNCTION"
 	}
 	return k, nil
 }

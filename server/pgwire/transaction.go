@@ -25,11 +25,12 @@ type savepoint struct {
 	name     string
 	state    engine.SessionState
 	settings settings
+	modes    settings
 	writes   int // value of client.writes
 }
 
 func (c *client) savepoint(name string) savepoint {
-	return savepoint{name, c.state, c.settings, c.writes}
+	return savepoint{name, c.state, c.settings, c.tx.modes, c.writes}
 }
 
 // restore rolls back to a savepoint and reports any changed settings to the client.
@@ -100,7 +101,7 @@ func (c *client) transactionCommand(w *words) (func() (string, error), error) {
 			i, err := c.findSavepoint("ROLLBACK TO SAVEPOINT", name)
 			if err == nil {
 				c.restore(c.tx.saved[i])
-				c.tx.saved, c.tx.status = c.tx.saved[:i+1], 'T'
+				c.tx.saved, c.tx.status, c.tx.modes = c.tx.saved[:i+1], 'T', c.tx.saved[i].modes
 			}
 			return "ROLLBACK", err
 		}, w.expectEnd()
@@ -112,9 +113,13 @@ func (c *client) begin(tag string, modes settings) func() (string, error) {
 	return func() (string, error) {
 		if c.tx.status != 'I' {
 			c.warn(activeTransaction, "there is already a transaction in progress")
-			return tag, nil
+		} else {
+			readOnly, _ := c.setting("transaction_read_only") // later changes of the default do not apply
+			c.tx = transaction{status: 'T', modes: settings{"transaction_read_only": readOnly}, before: c.savepoint("")}
 		}
-		c.tx = transaction{status: 'T', modes: modes, before: c.savepoint("")}
+		for name, value := range modes {
+			c.setMode(name, value)
+		}
 		return tag, nil
 	}
 }
@@ -164,9 +169,10 @@ func (c *client) isReadOnly() bool {
 
 var errReadOnly = newError(readOnlyTransaction, "", "cannot write in a read-only transaction")
 
-// setMode changes a mode of the current transaction. Outside a transaction block, it has no effect.
+// setMode changes a mode of the current transaction. A query of several statements is an implicit
+// transaction. Otherwise, it has no effect outside a transaction block.
 func (c *client) setMode(name, value string) {
-	if c.tx.status == 'I' {
+	if c.tx.status == 'I' && !c.multiStatement {
 		return
 	}
 	modes := settings{}

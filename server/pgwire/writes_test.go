@@ -14,6 +14,8 @@ func TestReadOnlyTransactions(t *testing.T) {
 	for _, begin := range []string{
 		"BEGIN READ ONLY", "BEGIN READ ONLY; COMMIT AND CHAIN", "BEGIN; SET TRANSACTION READ ONLY",
 		"BEGIN; SET transaction_read_only = true", "SET default_transaction_read_only = 1",
+		"SET TRANSACTION READ ONLY", "BEGIN; BEGIN READ ONLY",
+		"BEGIN READ ONLY; SAVEPOINT s; SET TRANSACTION READ WRITE; ROLLBACK TO s",
 		"SET SESSION CHARACTERISTICS AS TRANSACTION READ ONLY",
 	} {
 		for _, write := range []string{
@@ -107,8 +109,6 @@ func TestExactParameters(t *testing.T) {
 		value  string
 	}{
 		{`SELECT $1 = '\x61005c62'::bytea`, bytea, 0, `a\000\\b`},
-		{"SELECT DATE '9999-12-31' < $1", date, 1, "\x7f\xff\xff\xff"},
-		{"SELECT DATE '0001-01-01' > $1", date, 1, "\x80\x00\x00\x00"},
 		{"SELECT 12345678901234567.88 <> ALL($1)", numericArray, 0, "{12345678901234567.89,1}"},
 	} {
 		r := c.ExecParams(t.Context(), tt.query, [][]byte{[]byte(tt.value)}, []uint32{tt.oid},
@@ -116,5 +116,15 @@ func TestExactParameters(t *testing.T) {
 		if r.Err != nil || string(r.Rows[0][0]) != "t" {
 			t.Errorf("%s with %q: %q, %v", tt.query, tt.value, r.Rows, r.Err)
 		}
+	}
+	infinity := [][]byte{{0x7f, 0xff, 0xff, 0xff}}
+	if r := c.ExecParams(t.Context(), "SELECT $1", infinity, []uint32{date}, []int16{1}, nil).Read(); r.Err == nil {
+		t.Errorf("an infinite date became %q", r.Rows)
+	}
+	if _, err := c.Prepare(t.Context(), "p", "SELECT unnest($1)", []uint32{numericArray}); err != nil {
+		t.Fatal(err)
+	}
+	if r := c.ExecPrepared(t.Context(), "p", [][]byte{[]byte("{1.25}")}, nil, nil).Read(); r.Err != nil {
+		t.Error(r.Err)
 	}
 }
