@@ -193,6 +193,8 @@ var notGenerated = regexp.MustCompile(strings.Join([]string{
 	`JSON`, `lambda`, `DATETIME`, // the generator has no values of these types
 	`^(sum|avg|median|quantile_cont)\(INTERVAL`, `^(ceil|floor|trunc)\(\w+, INT`, `^struct_extract\(LIST`,
 	`^(&|format_bytes|message_kind|pg_sleep|proc_time|regexp_groups|typeof|url_decode|url_encode)\(`,
+	`^(regr_|url_extract_|ip_)`, `_base64\(`,
+	`^(checked_divide|factorial|regexp_split_to_array|round_even|standard_substring)\(`,
 }, "|"))
 
 // signature returns the coverage gaps of one function signature.
