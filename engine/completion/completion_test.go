@@ -113,7 +113,7 @@ var completions = []struct{ name, text, want string }{
 	{"a window", "FROM './signs.csv' EXTEND rank() ov▮", "OVER"},
 	{"in a window", "FROM './signs.csv' EXTEND rank() OVER (▮", "PARTITION_BY ORDER_BY ROWS RANGE"},
 	{"keys of a window", "FROM './signs.csv' EXTEND rank() OVER (ORDER BY i▮",
-		"id if( ifnull( instr( isfinite( isinf( isnan( isodow( isoyear( INTERVAL"},
+		"id if( ifnull( instr( ip_family( ip_in_subnet( ip_subnet( isfinite( isinf( isnan( isodow( isoyear( INTERVAL"},
 	{"behind a sort key", "FROM './signs.csv' SORT id d▮", "DESC DROP DISTINCT"},
 	{"a type", "FROM './signs.csv' EXTEND CAST(id AS st▮", "STRING STRUCT<"},
 	{"a type of SQL", "FROM './signs.csv' EXTEND id::varc▮", "VARCHAR"},
@@ -123,7 +123,7 @@ var completions = []struct{ name, text, want string }{
 	{"a time zone", "FROM './signs.csv' EXTEND posted AT TIME ZONE 'europe/ber▮", "'Europe/Berlin'"},
 	{"in a text", "FROM './signs.csv' FILTER Category = 'cat▮", ""},
 
-	{"what to read", "FROM ▮", "'logs/ 'kept.csv' './data/ './posts.csv' './semi.csv' './signs.csv' './trips.jsonl' './notes' range( generate_series( nexmark( $least $most"},
+	{"what to read", "FROM ▮", "'logs/ 'kept.csv' './data/ './posts.csv' './semi.csv' './signs.csv' './trips.jsonl' './notes' range( generate_series( nexmark( read_csv( read_json( read_parquet( json_each( json_each_text( $least $most"},
 	{"what is named", "LET live = (FROM './signs.csv'); LET dead = (FROM './signs.csv'); FROM ▮", "dead live 'logs/ …"},
 	{"a table of the system begun", "FROM sy▮", "system."},
 	{"system tables", "FROM './signs.csv' JOIN system.▮", "files functions settings"},
@@ -153,7 +153,7 @@ var completions = []struct{ name, text, want string }{
 	{"the type of one", "FROM './signs.csv' (columns = (id IN▮",
 		"INT INTERVAL INT16 INT2 INT32 INT4 INT64 INT8 INTEGER"},
 
-	{"settings", "SET ▮", "parallelism memory_limit time_limit row_limit timezone checkpoint_interval outbox_limit max_rejected_percent priority"},
+	{"settings", "SET ▮", "parallelism memory_limit time_limit row_limit timezone checkpoint_interval outbox_limit max_rejected_percent dialect priority"},
 	{"SET within a pipeline", "FROM './signs.csv' SET ▮", "id Category \"odd name\" posted"},
 	{"what can be shown", "SHOW ▮", "FILES FUNCTIONS SETTINGS NODES JOBS TASKS"},
 	{"a format of EXPLAIN", "EXPLAIN (format = ▮", "'text' 'json' 'dot' …"},

@@ -55,7 +55,15 @@ var modest = map[string]string{
 	"split_part":     "split_part(" + givenText + ", 'x', 1)",
 	"struct_extract": "struct_extract({a: " + givenText + "}, 'a')",
 	"struct_pack":    "struct_pack('a', " + givenText + ")", "typeof": "typeof(" + givenText + ")",
-	"url_decode": "url_decode(" + givenText + ")", "unhex": "unhex(repeat('41', 100000))",
+	"from_base64": "from_base64(repeat('QUJD', 100000))", "ip_subnet": "ip_subnet('::1', 128)",
+	"standard_substring":    "standard_substring(" + givenText + ", 0, 10000000)",
+	"url_extract_protocol":  "url_extract_protocol('a' || " + givenText + " || ':')",
+	"url_extract_host":      "url_extract_host('//' || " + givenText + ")",
+	"url_extract_path":      "url_extract_path(" + givenText + ")",
+	"url_extract_query":     "url_extract_query('?' || " + givenText + ")",
+	"url_extract_fragment":  "url_extract_fragment('#' || " + givenText + ")",
+	"url_extract_parameter": "url_extract_parameter('?q=' || " + givenText + ", 'q')",
+	"url_decode":            "url_decode(" + givenText + ")", "unhex": "unhex(repeat('41', 100000))",
 }
 
 // grows reports whether function f can return a variable-size value.
@@ -122,7 +130,7 @@ func checkModest(t *testing.T, cfg engine.Config, f expr.Function) {
 		}
 	}
 	if !ok {
-		t.Fatalf("can %s return more than it was given? Then it asks for the memory, and belongs to enginetest.Greedy, else to modest", f.Name)
+		t.Fatalf("add %s to enginetest.CallsOverMemoryLimit if its result can be larger than its input, or else to modest", f.Name)
 	}
 	// The largest inputs are the list, with under 6 bytes per number, and the string, with 6 ×
 	// 100,000 bytes.
