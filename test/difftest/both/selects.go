@@ -1,6 +1,7 @@
 package both
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -52,6 +53,9 @@ func (s *Selects) Query(n int) *sqlgen.Query {
 // holds the reason.
 func (s *Selects) Check(q *sqlgen.Query, setup Setup) (d *Difference, skip string) {
 	duck := s.duck.Query(q.Text, false)
+	if errors.Is(duck.Err, context.DeadlineExceeded) {
+		return nil, "DuckDB: the query takes too long"
+	}
 	if duck.Err != nil {
 		if text := duck.Err.Error(); !strings.Contains(text, "Conversion Error") &&
 			!strings.Contains(text, "Out of Range Error") {
