@@ -388,7 +388,7 @@ func (j *Join) emitPairs(ctx context.Context, b *op.Batch, out op.Output) (op.Fl
 	next := &op.Batch{Cols: make([]arrow.Array, len(j.spec.Out)), Rows: n, Split: b.Split}
 	// If most probe rows have one match, the output selects them instead of copying them. The build
 	// columns are then aligned with the probe batch.
-	if !unchanged && j.build.single && n >= b.Rows-b.Rows/4 && j.spec.Kind == dag.InnerJoin {
+	if !unchanged && j.build.single && n >= b.Rows-b.Rows/4 && j.spec.Kind == dag.InnerJoin && j.outputsMostlyProbe() {
 		unchanged, next.Rows, next.Sel = true, b.Rows, j.pairs.alignWithProbe(b)
 	}
 	var gathered []arrow.Array
@@ -406,6 +406,19 @@ func (j *Join) emitPairs(ctx context.Context, b *op.Batch, out op.Output) (op.Fl
 	}
 	j.pairs.reset()
 	return out.Push(ctx, next)
+}
+
+// outputsMostlyProbe reports whether at least two thirds of the output columns are from the probe
+// side. Only then does a selection pay off, because the next operator may have to gather the
+// aligned build columns a second time.
+func (j *Join) outputsMostlyProbe() bool {
+	probe := 0
+	for _, at := range j.spec.Out {
+		if at < len(j.spec.ProbeTypes) {
+			probe++
+		}
+	}
+	return 3*probe >= 2*len(j.spec.Out)
 }
 
 // emitProbeRows emits the matched probe rows for a semi join, the unmatched rows for an anti join,
