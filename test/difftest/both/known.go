@@ -8,6 +8,7 @@ import (
 
 	"github.com/rainsql/rainsql/planner/optimize"
 	"github.com/rainsql/rainsql/test/difftest/gen"
+	"github.com/rainsql/rainsql/test/difftest/val"
 )
 
 // A Known is an expected difference between the engines.
@@ -115,7 +116,10 @@ var knowns = []*Known{
 		Name: "DuckDB drops the sign of zero when sorting",
 		Reason: "DuckDB turns -0.0 into 0.0 in a sorted column, which also changes the sign of a division " +
 			"by that value",
-		is: func(q *gen.Query, d *Difference, _, _ Answer) bool {
+		is: func(q *gen.Query, d *Difference, rain, duck Answer) bool {
+			if d.Kind == "value" && strings.Contains(q.SQL(), "ORDER BY") && differOnlyInSignOfZero(q, rain, duck) {
+				return true
+			}
 			signs := []string{"-0.0", "0.0"}
 			if strings.Contains(q.SQL(), " / ") {
 				signs = append(signs, "-Inf", "+Inf")
@@ -181,4 +185,32 @@ func known(q *gen.Query, d *Difference, rain, duck Answer) *Known {
 		}
 	}
 	return nil
+}
+
+// differOnlyInSignOfZero compares whole results, because the sign also changes which rows the
+// comparison pairs up.
+func differOnlyInSignOfZero(q *gen.Query, rain, duck Answer) bool {
+	var here, there [][]any
+	for i := range rain.Rows {
+		here, there = append(here, withUnsignedZeros(rain.Rows[i])), append(there, withUnsignedZeros(duck.Rows[i]))
+	}
+	extra, missing := q.Main.Shape().CompareBags(here, there)
+	return extra == nil && missing == nil
+}
+
+func withUnsignedZeros(values []any) []any {
+	out := slices.Clone(values)
+	for i, v := range values {
+		switch v := v.(type) {
+		case float64:
+			if v == 0 {
+				out[i] = 0.0
+			}
+		case []any:
+			out[i] = withUnsignedZeros(v)
+		case val.Row:
+			out[i] = val.Row{Names: v.Names, Values: withUnsignedZeros(v.Values)}
+		}
+	}
+	return out
 }
