@@ -117,6 +117,13 @@ type PlanningNotes struct {
 	// Version 0 means that the file must not exist.
 	ReplacedVersion *uint64 `json:"over,omitempty"`
 
+	// TableDefinition holds the constraints and defaults that a Parquet sink stores in its footer.
+	TableDefinition string `json:"table_definition,omitempty"`
+
+	// AddsRowGroups permits append mode for a Parquet file. It requires ReplacedVersion, and a file
+	// for which TableFile.CanAppend is true.
+	AddsRowGroups bool `json:"adds_row_groups,omitempty"`
+
 	// KeepsRejects indicates that the source has REJECTS INTO, so the reader must call Scan.Reject
 	// for every row that it skips.
 	KeepsRejects bool `json:"keeps_rejects,omitempty"`

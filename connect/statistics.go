@@ -1,5 +1,7 @@
 package connect
 
+import "github.com/rainsql/rainsql/expr/types"
+
 // SplitStatistics is an optional interface for sources that can provide statistics about a split
 // without reading its rows.
 type SplitStatistics interface {
@@ -25,4 +27,13 @@ type Statistics interface {
 type ColumnSizes interface {
 	// BytesOf returns the total size in bytes of the columns with the given indexes in Schema.
 	BytesOf(columns []int) int64
+}
+
+// TableFile is implemented by the Statistics of a file that can store a table with constraints.
+type TableFile interface {
+	// TableDefinition returns the value of Options.TableDefinition that the file was written with.
+	TableDefinition() string
+	// CanAppend reports whether rows with the given schema should be appended to the file. If not,
+	// the file must be rewritten.
+	CanAppend(schema types.Schema) bool
 }

@@ -178,11 +178,13 @@ type Session struct {
 	forbidden   restrictions
 	stdinTaken  bool              // the script is read from standard input
 	postgres    *pgcatalog.Client // nil unless the client uses the PostgreSQL protocol
+	temp        *tempSchema
+	ownsTemp    bool // Close drops the temporary tables, because no other session shares them
 }
 
 // NewSession starts a session. The params map holds the values of $name parameters.
 func (e *Engine) NewSession(params map[string]string) *Session {
-	return &Session{engine: e, params: params, settings: map[string]string{}}
+	return &Session{engine: e, params: params, settings: map[string]string{}, temp: &tempSchema{}, ownsTemp: true}
 }
 
 // Set changes a setting, as SET name = value does.

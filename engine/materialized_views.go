@@ -37,7 +37,7 @@ func (cat *catalog) MaterializedView(ctx context.Context, path string) (*logical
 		}
 		cat.read.Views[path] = view
 		cat.noteTable(path, view.CheckpointPath())
-		cat.noteStaleView(ctx, strings.TrimSuffix(path, analyze.MaterializedViewExtension))
+		cat.noteStaleView(ctx, analyze.ViewJobName(path))
 	}
 	return &view.Scan, view.Columns, nil
 }
@@ -169,9 +169,18 @@ func (s *Session) dropMaterializedView(
 
 // checkNotViewJob returns an error if the named job maintains a materialized view.
 func (cat *catalog) checkNotViewJob(ctx context.Context, name string) error {
-	found, err := cat.opener.Store.List(ctx, name+analyze.MaterializedViewExtension)
+	found, err := cat.viewFilesOfJob(ctx, name)
 	if err == nil && len(found) > 0 {
 		return fmt.Errorf("job %s maintains a materialized view; use DROP MATERIALIZED VIEW %[1]s", name)
 	}
 	return err
+}
+
+// viewFilesOfJob returns the file of the materialized view that a job maintains, if there is one.
+func (cat *catalog) viewFilesOfJob(ctx context.Context, job string) ([]sdfs.FileInfo, error) {
+	found, err := cat.opener.Store.List(ctx, job+analyze.MaterializedViewExtension)
+	if err != nil || len(found) > 0 || !strings.Contains(job, ".") {
+		return found, err
+	}
+	return cat.opener.Store.List(ctx, analyze.ViewPathOfJob(job))
 }

@@ -53,6 +53,8 @@ func nameMatcher(name string, anyCase bool) func(string) bool {
 // files by prefix, so two listings are needed: one for the name's first letter in uppercase and one
 // for it in lowercase. All lookups in a statement share the listings.
 func (cat *catalog) storedTables(ctx context.Context, name string, anyCase bool) ([]string, error) {
+	schema, name := analyze.SplitSchema(name)
+	dir := analyze.SchemaDirectory(schema)
 	_, size := utf8.DecodeRuneInString(name)
 	var rest strings.Builder
 	for _, r := range name[size:] {
@@ -68,7 +70,7 @@ func (cat *catalog) storedTables(ctx context.Context, name string, anyCase bool)
 	}
 	var names []string
 	for _, initial := range initials {
-		glob := initial + rest.String() + "{.*,/**}"
+		glob := dir + initial + rest.String() + "{.*,/**}"
 		listed, ok := cat.storedNames[glob]
 		if !ok {
 			files, err := cat.opener.Store.List(ctx, glob)
@@ -76,21 +78,26 @@ func (cat *catalog) storedTables(ctx context.Context, name string, anyCase bool)
 				return nil, cat.recordFault(err)
 			}
 			for _, f := range files {
-				listed = append(listed, f.Name)
+				listed = append(listed, strings.TrimPrefix(f.Name, dir))
 			}
 			cat.storedNames[glob] = listed
 		}
 		names = append(names, listed...)
 	}
-	return tablesAmong(names, nameMatcher(name, anyCase)), nil
+	found := tablesAmong(names, nameMatcher(name, anyCase))
+	for i := range found {
+		found[i] = dir + found[i]
+	}
+	return found, nil
 }
 
 func (cat *catalog) findTables(ctx context.Context, name string, anyCase bool) ([]string, error) {
-	if name == "" || strings.ContainsAny(name, `*?[]{}\/`) {
+	schema, bare := analyze.SplitSchema(name)
+	if bare == "" || strings.ContainsAny(schema+bare, `*?[]{}\/`) {
 		return nil, nil
 	}
 	found, err := cat.storedTables(ctx, name, anyCase)
-	if err != nil || len(found) > 0 || cat.opener.Store.Remote {
+	if err != nil || len(found) > 0 || cat.opener.Store.Remote || bare != name {
 		return found, err
 	}
 	var names []string
@@ -144,10 +151,7 @@ func tablesAmong(names []string, isName func(string) bool) (found []string) {
 
 // dropTable removes the files of a table.
 func (s *Session) dropTable(ctx context.Context, cat *catalog, m *analyze.DropTable, h Handler) error {
-	if err := cat.checkMayAdminister(); err != nil {
-		return err
-	}
-	store, err := cat.opener.Store.Open(ctx)
+	store, err := cat.openStoreForChange(ctx)
 	if err != nil {
 		return err
 	}
@@ -162,13 +166,33 @@ func (s *Session) dropTable(ctx context.Context, cat *catalog, m *analyze.DropTa
 	if err := store.Remove(ctx, names...); err != nil {
 		return err
 	}
-	if strings.HasSuffix(m.Path, analyze.ViewEnding) {
+	if strings.HasSuffix(m.Path, analyze.ViewEnding) || analyze.IsMaterializedViewFile(m.Path) {
 		h.Notice("view " + m.Name + " is dropped")
 		return nil
 	}
 	h.Notice("table " + m.Name + " is dropped: " + human.Count(int64(len(names)), "file") +
 		" removed from the file store")
 	return nil
+}
+
+func (s *Session) renameTable(ctx context.Context, cat *catalog, m *analyze.RenameTable, h Handler) error {
+	store, err := cat.openStoreForChange(ctx)
+	if err != nil {
+		return err
+	}
+	if err := store.Rename(ctx, m.From, m.To); err != nil {
+		return err
+	}
+	h.Notice("renamed " + m.From + " to " + m.To + " in the file store")
+	return nil
+}
+
+// openStoreForChange opens the store if the session may change tables and views.
+func (cat *catalog) openStoreForChange(ctx context.Context) (*sdfs.Store, error) {
+	if err := cat.checkMayAdminister(); err != nil {
+		return nil, err
+	}
+	return cat.opener.Store.Open(ctx)
 }
 
 // maxViewBytes limits the size of a view definition.
@@ -197,10 +221,7 @@ func (cat *catalog) ReadView(ctx context.Context, path string) (string, error) {
 
 // createView writes a view definition to the store.
 func (s *Session) createView(ctx context.Context, cat *catalog, m *analyze.CreateView, h Handler) error {
-	if err := cat.checkMayAdminister(); err != nil {
-		return err
-	}
-	store, err := cat.opener.Store.Open(ctx)
+	store, err := cat.openStoreForChange(ctx)
 	if err != nil {
 		return err
 	}

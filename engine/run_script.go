@@ -116,7 +116,7 @@ func (cat *catalog) bindAgain(
 	if err := cat.forgetFiles(); err != nil {
 		return nil, err
 	}
-	a.Reserve = cat.budget.reserver(&cat.budget.rebound)
+	a.Reserve, a.HasEarlierServers = cat.budget.reserver(&cat.budget.rebound), cat.forEarlierServers
 	err = cat.bindStable(ctx, func() error {
 		cat.budget.release(&cat.budget.rebound)
 		if m, err = a.Bind(st); err != nil {
@@ -315,6 +315,9 @@ func (s *Session) runStatement(ctx context.Context, cat *catalog, meaning analyz
 				Plan: m.Plan, Stream: m.Stream, Analyze: x.analyze, Format: x.format,
 			}, h)
 		}
+		if m.Change != nil {
+			return s.runTableChange(ctx, cat, m, h)
+		}
 		return s.runQuery(ctx, cat, m.Plan, h)
 	case *analyze.Explain:
 		return s.explain(ctx, cat, m, h)
@@ -335,6 +338,12 @@ func (s *Session) runStatement(ctx context.Context, cat *catalog, meaning analyz
 		return s.createView(ctx, cat, m, h)
 	case *analyze.DropTable:
 		return s.dropTable(ctx, cat, m, h)
+	case *analyze.RenameTable:
+		return s.renameTable(ctx, cat, m, h)
+	case *analyze.CreateSchema:
+		return s.createSchema(ctx, cat, m, h)
+	case *analyze.DropSchema:
+		return s.dropSchema(ctx, cat, m, h)
 	case *analyze.DropMaterializedView:
 		return s.dropMaterializedView(ctx, cat, m, h)
 	case *analyze.CreateJob:

@@ -36,7 +36,7 @@ func (s *Session) createSavepoint(ctx context.Context, cat *catalog, m *analyze.
 	if err := cat.checkMayAdminister(); err != nil {
 		return err
 	}
-	if found, err := cat.opener.Store.List(ctx, m.Job+analyze.MaterializedViewExtension); err != nil {
+	if found, err := cat.viewFilesOfJob(ctx, m.Job); err != nil {
 		return err
 	} else if len(found) > 0 {
 		return fmt.Errorf("job %s maintains a materialized view, which cannot be restored from a savepoint; "+

@@ -16,14 +16,31 @@ import (
 type SessionState struct {
 	settings map[string]string
 	env      analyze.Env
+	temp     *tempSchema // shared by all copies of the state; nil in the zero value
+}
+
+// NewSessionState returns the state of a new session, in which temporary tables last from one
+// Session to the next. The caller must eventually call [Session.DropTemporaryTables].
+func NewSessionState() SessionState { return SessionState{temp: &tempSchema{}} }
+
+// HasTemporaryTables reports whether a session with this state may have created a temporary table.
+func (s SessionState) HasTemporaryTables() bool { return s.temp != nil && s.temp.get(false) != "" }
+
+// WithoutDefinitions returns the state without its LET and CREATE FUNCTION definitions.
+func (s SessionState) WithoutDefinitions() SessionState {
+	s.env = analyze.Env{}
+	return s
 }
 
 // State returns a snapshot of the session's state. The session remains usable.
-func (s *Session) State() SessionState { return SessionState{maps.Clone(s.settings), s.env} }
+func (s *Session) State() SessionState { return SessionState{maps.Clone(s.settings), s.env, s.temp} }
 
 // SetState replaces the session's state.
 func (s *Session) SetState(state SessionState) {
 	s.settings, s.env = maps.Clone(state.settings), state.env
+	if state.temp != nil {
+		s.temp, s.ownsTemp = state.temp, false
+	}
 	if s.settings == nil {
 		s.settings = map[string]string{}
 	}

@@ -28,6 +28,7 @@ type statementResult struct {
 
 	late  bool // if set, the sink is created with the first rows, since a cluster file's columns may still change
 	holds bool // hold back the first rows in case an inferred type is wrong
+	waits bool // the held rows wait for the end of the statement, regardless of maxHoldTime
 	held  []heldRows
 	since time.Time
 }
@@ -56,7 +57,7 @@ func (r *statementResult) Write(cols []arrow.Array, rows int) error {
 		if r.since.IsZero() {
 			r.since = time.Now()
 		}
-		if len(r.held) < maxHeldBatches && time.Since(r.since) < maxHoldTime {
+		if len(r.held) < maxHeldBatches && (r.waits || time.Since(r.since) < maxHoldTime) {
 			kept := heldRows{make([]arrow.Array, len(cols)), rows}
 			for i, c := range cols {
 				c.Retain()

@@ -68,7 +68,7 @@ func (s *Session) scriptSchema(ctx context.Context, cat *catalog, text string) (
 func (s *Session) resultSchema(ctx context.Context, meaning analyze.Statement) (types.Schema, error) {
 	switch m := meaning.(type) {
 	case *analyze.Query:
-		if m.Plan.Target == nil {
+		if m.Plan.Target == nil && (m.Change == nil || !m.Change.Counts) {
 			return slices.Clip(m.Plan.Schema()), nil
 		}
 	case *analyze.Explain:

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"maps"
 	"os"
 	"path"
 	"slices"
@@ -41,17 +42,24 @@ func (u userTables) UserTables(withColumns bool) ([]pgcatalog.UserTable, error) 
 	if err != nil {
 		return nil, err
 	}
-	tables := tablesOfFiles(files, "")
+	var tables []namedTable
+	bySchema := u.cat.session.filesBySchema(files)
+	for _, schema := range slices.Sorted(maps.Keys(bySchema)) {
+		tables = append(tables, tablesOfFiles(bySchema[schema], analyze.SchemaDirectory(schema))...)
+	}
 	if !store.Remote {
 		for _, t := range tablesOfFiles(dataFilesIn("."), "./") {
-			if !slices.ContainsFunc(tables, func(stored namedTable) bool { return stored.name == t.name }) {
+			if !slices.ContainsFunc(tables, func(stored namedTable) bool { return stored.name == t.name && stored.schema() == t.schema() }) {
 				tables = append(tables, t)
 			}
 		}
 	}
 	out := make([]pgcatalog.UserTable, 0, len(tables))
 	for _, t := range tables {
-		table := pgcatalog.UserTable{Name: t.name, Bytes: t.bytes, Rows: -1}
+		table := pgcatalog.UserTable{
+			Schema: t.schema(), Name: t.name, Bytes: t.bytes, Rows: -1, Materialized: analyze.IsMaterializedViewFile(t.path),
+			Temporary: strings.HasPrefix(t.schema(), analyze.TempSchemaPrefix),
+		}
 		if u.ctx.Err() != nil {
 			return nil, context.Cause(u.ctx)
 		}
@@ -61,7 +69,6 @@ func (u userTables) UserTables(withColumns bool) ([]pgcatalog.UserTable, error) 
 			}
 		}
 		if strings.HasSuffix(t.path, analyze.MaterializedViewExtension) {
-			table.Materialized = true
 			if view, err := stream.OpenView(u.ctx, u.cat.opener, t.path); err == nil {
 				table.Columns, table.Bytes, table.Definition = view.Columns, view.Scan.Bytes, view.Query
 			}
@@ -70,9 +77,11 @@ func (u userTables) UserTables(withColumns bool) ([]pgcatalog.UserTable, error) 
 			s.ForbidChanges("views are read-only") // planning can run queries, for example for PIVOT
 			s.ReserveStdin()
 			table.Columns, _ = s.Schema(u.ctx, table.Definition) // a view over a dropped table has no columns
-		} else if withColumns {
+		} else if withColumns || table.Materialized {
 			if found, err := u.cat.Table(u.ctx, t.path, connect.Options{}); err == nil {
 				table.Columns = found.Schema
+				table.Constraints, _ = analyze.DefinitionOf(found) // a table with a damaged definition is still listed
+				table.Definition = table.Constraints.Query
 			}
 		}
 		// Mask secrets here, since a view file can be uploaded without CREATE VIEW.
@@ -83,6 +92,9 @@ func (u userTables) UserTables(withColumns bool) ([]pgcatalog.UserTable, error) 
 	return out, nil
 }
 
+// Schemas implements pgcatalog.Source.
+func (u userTables) Schemas() ([]string, error) { return u.cat.session.Schemas(u.ctx) }
+
 // Client implements pgcatalog.Source.
 func (u userTables) Client() *pgcatalog.Client { return u.cat.session.postgres }
 
@@ -90,6 +102,11 @@ func (u userTables) Client() *pgcatalog.Client { return u.cat.session.postgres }
 type namedTable struct {
 	name, path string
 	bytes      int64
+}
+
+func (t namedTable) schema() string {
+	schema, _ := analyze.SplitSchema(t.path)
+	return schema
 }
 
 // tablesOfFiles groups files into tables, sorted by name. Ambiguous names are omitted. The prefix
@@ -123,7 +140,7 @@ func dataFilesIn(folder string) (files []sdfs.FileInfo) {
 		if _, known := formats.DetectByName(name); !known || strings.HasPrefix(f.Name(), ".") {
 			return
 		}
-		if info, err := f.Info(); err == nil && info.Mode().IsRegular() {
+		if info, err := f.Info(); err == nil && info.Mode().IsRegular() && !isOwnOutput(info) {
 			files = append(files, sdfs.FileInfo{Name: name, Size: info.Size()})
 		}
 	}
@@ -138,4 +155,12 @@ func dataFilesIn(folder string) (files []sdfs.FileInfo) {
 		}
 	}
 	return files
+}
+
+// isOwnOutput reports whether this process writes its output or its log to a file.
+func isOwnOutput(file os.FileInfo) bool {
+	return slices.ContainsFunc([]*os.File{os.Stdout, os.Stderr}, func(f *os.File) bool {
+		info, err := f.Stat()
+		return err == nil && os.SameFile(info, file)
+	})
 }

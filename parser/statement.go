@@ -128,10 +128,6 @@ func bodyFor(c *cursor) (string, func(*lexer.PeekingLexer) (ast.Body, error)) {
 			return "CREATE SOURCE", srcRule
 		case "SCHEMA":
 			return "CREATE SCHEMA", schemaRule
-		case "INDEX":
-			return "CREATE INDEX", func(l *lexer.PeekingLexer) (ast.Body, error) {
-				return (&cursor{lex: l}).createIndex(), nil
-			}
 		case "JOB":
 			return "CREATE JOB", jobRule
 		case "SAVEPOINT":
@@ -168,16 +164,15 @@ func notAStatement(c *cursor) *Diagnostic {
 		c.next()
 		n := *c.peek()
 		return diagAt(n.Pos, after(n), fmt.Sprintf("cannot CREATE %s", describe(n)),
-			"CREATE supports TABLE, VIEW, FUNCTION and JOB")
+			"CREATE supports TABLE, VIEW, SCHEMA, FUNCTION and JOB")
 	}
 	if verb, parse := verbAt(t, c.peek2()); parse != nil {
 		return diagAt(t.Pos, after(t), fmt.Sprintf("a statement cannot start with %s", verb),
 			"start the pipeline with FROM, as in FROM './file.csv' "+verb+" …")
 	}
 	switch word {
-	case "UPDATE", "DELETE", "MERGE":
-		return diagAt(t.Pos, after(t), fmt.Sprintf("RQL does not support %s", word),
-			"upsert rows with INTO 't.parquet' (key = id), add delete = … to delete rows, or rewrite the whole table")
+	case "GRANT", "REVOKE":
+		return diagAt(t.Pos, after(t), word+" is not supported", "each token has a role that applies to all tables")
 	case "EXPORT", "UNLOAD":
 		return diagAt(t.Pos, after(t), fmt.Sprintf("RQL does not support %s", word),
 			"write FROM … INTO './name.parquet', or INTO './{country}.parquet' (partition_by = (country)) for one "+
@@ -188,7 +183,7 @@ func notAStatement(c *cursor) *Diagnostic {
 	hint := "a statement starts with FROM, SELECT, LET, CREATE, DROP, EXPLAIN, DESCRIBE, SUMMARIZE, SHOW or SET"
 	known := []string{
 		"FROM", "LET", "CREATE", "DROP", "EXPLAIN", "DESCRIBE", "SUMMARIZE", "SHOW", "SET", "TRANSFORM", "SELECT",
-		"PAUSE", "RESUME",
+		"PAUSE", "RESUME", "INSERT", "UPDATE", "DELETE", "MERGE", "TRUNCATE", "ALTER",
 	}
 	if path := c.pathAhead(); path != "" || t.Type == lex.String {
 		if path == "" {

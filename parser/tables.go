@@ -10,38 +10,52 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// This file parses the SQL statements that create and fill tables. Each is translated into a
-// pipeline that ends in a sink.
+// This file parses the SQL statements that create tables and views, and COPY. A statement that
+// writes rows is translated into a pipeline that ends in a sink.
 
-// tableStatement returns the name and rule of the INSERT, COPY, CREATE TABLE or CREATE VIEW
-// statement at the cursor. The rule is nil for any other statement.
+// tableStatement returns the name and rule of the statement at the cursor, if it creates, changes or
+// copies a table or view. The rule is nil for any other statement.
 func tableStatement(c *cursor) (string, func(*lexer.PeekingLexer) (ast.Body, error)) {
 	at := c.lex.MakeCheckpoint()
 	defer c.lex.LoadCheckpoint(at)
-	switch strings.ToUpper(c.lex.Next().Value) {
-	case "INSERT":
-		return "INSERT", func(l *lexer.PeekingLexer) (ast.Body, error) { return (&cursor{lex: l}).insert(), nil }
+	switch word := strings.ToUpper(c.lex.Next().Value); word {
+	case "WITH":
+		if verb := c.verbAfterWith(); verb != "" {
+			return verb, cursorRule((*cursor).tableChange)
+		}
+	case "INSERT", "UPDATE", "DELETE", "MERGE":
+		return word, cursorRule((*cursor).tableChange)
+	case "TRUNCATE":
+		return word, cursorRule((*cursor).truncate)
+	case "ALTER":
+		return word, cursorRule((*cursor).alter)
+	case "REFRESH":
+		return word, cursorRule((*cursor).refresh)
 	case "COPY":
-		return "COPY", func(l *lexer.PeekingLexer) (ast.Body, error) { return (&cursor{lex: l}).copy(), nil }
+		return word, cursorRule((*cursor).copy)
 	case "CREATE":
 		if c.acceptWord("OR") {
 			c.lex.Next()
 		}
-		if c.isWord("TEMP") || c.isWord("TEMPORARY") {
-			c.lex.Next()
-		}
-		switch {
-		case c.isWord("TABLE"):
-			return "CREATE TABLE", func(l *lexer.PeekingLexer) (ast.Body, error) {
-				return (&cursor{lex: l}).createTable(), nil
-			}
+		switch c.acceptTemporary(); {
+		case c.isWord("TABLE"), c.isWord("UNLOGGED"):
+			return "CREATE TABLE", cursorRule((*cursor).createTable)
 		case c.isWord("VIEW"), c.isWord("MATERIALIZED"):
-			return "CREATE VIEW", func(l *lexer.PeekingLexer) (ast.Body, error) {
-				return (&cursor{lex: l}).createView(), nil
-			}
+			return "CREATE VIEW", cursorRule((*cursor).createView)
+		case c.isWord("INDEX"), c.isWord("UNIQUE"):
+			return "CREATE INDEX", cursorRule((*cursor).createIndex)
 		}
 	}
 	return "", nil
+}
+
+// cursorRule adapts a hand-written parser of a statement to the signature of the other rules.
+func cursorRule[B ast.Body](parse func(*cursor) B) func(*lexer.PeekingLexer) (ast.Body, error) {
+	return func(l *lexer.PeekingLexer) (ast.Body, error) { return parse(&cursor{lex: l}), nil }
+}
+
+func (c *cursor) acceptTemporary() bool {
+	return slices.ContainsFunc([]string{"TEMP", "TEMPORARY", "LOCAL TEMP", "LOCAL TEMPORARY"}, c.acceptKeywords)
 }
 
 // createTable parses CREATE [OR REPLACE] TABLE t, followed by AS query or a column list. The table
@@ -53,26 +67,33 @@ func (c *cursor) createTable() *ast.Pipeline {
 		c.expectWord("REPLACE", "after OR")
 		mode = "replace"
 	}
-	if t := *c.peek(); c.isWord("TEMP") || c.isWord("TEMPORARY") {
-		panic(syntaxPanic{
-			diagAt(t.Pos, after(t), "temporary tables are not supported",
-				"write LET name = (SELECT …); to name a result for the rest of the script"),
-		})
-	}
+	table := &ast.CreateTable{Replace: mode == "replace", Temporary: c.acceptTemporary()}
+	c.acceptWord("UNLOGGED") // all tables are durable
 	c.expectWord("TABLE", "after CREATE")
-	table := &ast.CreateTable{Replace: mode == "replace", IfNotExists: c.acceptIfNotExists(mode == "replace")}
-	name := c.tableName()
-	table.Name = &name
-	var p *ast.Pipeline
+	table.IfNotExists = c.acceptIfNotExists(table.Replace)
+	table.Name = c.tableName()
+	p := &ast.Pipeline{}
 	if c.isOp("(") {
-		p = c.emptyTable(table)
+		c.tableElements(table)
+		c.acceptKeywords("ON COMMIT PRESERVE ROWS")
 	} else {
+		c.acceptKeywords("ON COMMIT PRESERVE ROWS")
 		c.expectWord("AS", "or a column list after the table name")
-		p = c.query("after AS")
+		c.upTo(startsWithData, func(c *cursor) { p = c.query("after AS") })
+		if at := c.peek().Pos; !c.acceptKeywords("WITH DATA") && c.acceptKeywords("WITH NO DATA") {
+			p = &ast.Pipeline{From: &ast.Source{Span: p.Span, Sub: p}}
+			p.Verbs = append(p.Verbs, &ast.Limit{Span: c.span(at), Count: &ast.NumberLit{Span: c.span(at), Text: "0"}})
+		}
 	}
-	p.Verbs = append(p.Verbs, &ast.Into{Span: name.Span, Sink: tableSink(name, mode), Table: table})
+	p.Verbs = append(p.Verbs, &ast.Into{Span: table.Name.Span, Sink: tableSink(table.Name, mode), Table: table})
 	p.Span = c.span(start)
 	return p
+}
+
+// startsWithData tests for WITH [NO] DATA after a query. At the start of a query, these words name a
+// common table expression.
+func startsWithData(before, t, next lexer.Token) bool {
+	return before.Value != "" && isUnreserved(t, "WITH") && (isUnreserved(next, "DATA") || isUnreserved(next, "NO"))
 }
 
 func (c *cursor) acceptIfNotExists(replaces bool) bool {
@@ -89,26 +110,29 @@ func (c *cursor) acceptIfNotExists(replaces bool) bool {
 	return true
 }
 
-// tableName parses the name of a table or view, optionally qualified with a database and with
-// "public". That schema contains all tables and views.
-func (c *cursor) tableName() ast.Name {
+// tableName parses the name of a table or view, optionally qualified with a database and a schema.
+func (c *cursor) tableName() *ast.Name {
 	c.skipDatabase()
 	name := c.name(false, "the name of a table")
-	if strings.EqualFold(name.Text, "public") && c.acceptOp(".") {
-		name = c.name(true, "the name of a table")
+	if !c.acceptOp(".") {
+		return &name
 	}
-	return name
+	table := c.name(true, "the name of a table")
+	table.Schema, table.Pos = &name, name.Pos
+	return &table
 }
 
 // skipDatabase consumes the first part of database.schema.table. A server has one set of tables, so
-// any database name refers to it.
+// any database name refers to it. A file name that lacks its quotes, such as data.csv.gz, is left
+// for an error message to explain.
 func (c *cursor) skipDatabase() {
 	at := c.lex.MakeCheckpoint()
-	database, dot, schema, secondDot := *c.lex.Next(), *c.lex.Next(), *c.lex.Next(), *c.lex.Next()
+	database, dot, schema, secondDot, table := *c.lex.Next(), *c.lex.Next(), *c.lex.Next(), *c.lex.Next(), *c.lex.Next()
 	c.lex.LoadCheckpoint(at)
-	known := []string{"public", "pg_catalog", "information_schema"}
-	if isName(database) && dot.Value == "." && secondDot.Value == "." &&
-		slices.Contains(known, strings.ToLower(strings.Trim(schema.Value, `"`))) {
+	extensions := []string{"csv", "tsv", "json", "jsonl", "parquet", "arrow", "xlsx", "log", "txt", "gz", "zst", "zip"}
+	isFile := table.Type == lex.Ident && slices.Contains(extensions, strings.ToLower(table.Value)) &&
+		!strings.HasPrefix(database.Value, "rainsql") && !strings.EqualFold(schema.Value, "public")
+	if isName(database) && dot.Value == "." && isName(schema) && secondDot.Value == "." && !isFile {
 		c.next()
 		c.next()
 	}
@@ -122,28 +146,8 @@ func (c *cursor) query(where string) *ast.Pipeline {
 	return c.pipeline()
 }
 
-// emptyTable parses (name TYPE, …) and returns a query with those columns and no rows.
-func (c *cursor) emptyTable(table *ast.CreateTable) *ast.Pipeline {
-	open := c.next().Pos
-	block := &ast.Transform{}
-	for first := true; first || c.acceptOp(","); first = false {
-		column := c.name(true, "a column")
-		typ := c.typeName()
-		for c.isWord("NOT") || c.isWord("NULL") || c.isWord("PRIMARY") || c.isWord("KEY") || c.isWord("UNIQUE") {
-			table.HasConstraints = table.HasConstraints || !c.isWord("NULL")
-			c.next()
-		}
-		null := &ast.Cast{Span: column.Span, X: &ast.NullLit{Span: column.Span}, Type: typ}
-		block.Items = append(block.Items, &ast.Item{Span: column.Span, Expr: null, Alias: &column})
-	}
-	c.expectClose(")", "to end the column list", open)
-	block.Span = c.span(open)
-	none := &ast.Limit{Span: block.Span, Count: &ast.NumberLit{Span: block.Span, Text: "0"}}
-	return &ast.Pipeline{Span: block.Span, Verbs: []ast.Verb{block, none}}
-}
-
 // tableSink returns the sink 'name.parquet' (mode = '…').
-func tableSink(table ast.Name, mode string) *ast.Sink {
+func tableSink(table *ast.Name, mode string) *ast.Sink {
 	at := table.Span
 	option := &ast.Option{
 		Span: at, Name: &ast.Name{Span: at, Text: "mode"}, Value: &ast.StringLit{Span: at, Value: mode},
@@ -162,7 +166,7 @@ func (c *cursor) createView() ast.Body {
 	if replace {
 		c.expectWord("REPLACE", "after OR")
 	}
-	temp := c.acceptWord("TEMP") || c.acceptWord("TEMPORARY")
+	temp := c.acceptTemporary()
 	materialized := c.acceptWord("MATERIALIZED")
 	c.expectWord("VIEW", "after CREATE")
 	if materialized && (temp || replace) {
@@ -175,86 +179,104 @@ func (c *cursor) createView() ast.Body {
 	}
 	name := c.tableName()
 	c.expectWord("AS", "after the view name")
-	query := c.query("after AS")
+	var query *ast.Pipeline
+	if c.upTo(startsWithData, func(c *cursor) { query = c.query("after AS") }); materialized {
+		c.acceptKeywords("WITH DATA")
+	}
 	if temp {
-		return &ast.Let{Span: c.span(start), Name: &name, Value: query}
+		return &ast.Let{Span: c.span(start), Name: &ast.Name{Span: name.Span, Text: name.Text, Quoted: name.Quoted}, Value: query}
 	}
 	return &ast.CreateView{
-		Span: c.span(start), Materialized: materialized, Replace: replace, IfNotExists: ifNotExists, Name: &name,
+		Span: c.span(start), Materialized: materialized, Replace: replace, IfNotExists: ifNotExists, Name: name,
 		Value: query,
 	}
 }
 
-func (c *cursor) createIndex() *ast.CreateIndex {
-	start := c.next().Pos
-	c.next()
-	index := &ast.CreateIndex{IfNotExists: c.acceptIfNotExists(false)}
-	if !c.isWord("ON") {
-		name := c.name(false, "the name of an index")
-		index.Name = &name
-	}
-	c.expectWord("ON", "after the name of the index")
-	table := c.tableName()
-	open := c.peek().Pos
-	c.expectOp("(", "after the table name")
-	index.Table, index.Keys = &table, c.sortKeys()
-	c.expectClose(")", "to end the columns of the index", open)
-	index.Span = c.span(start)
-	return index
-}
-
-// insert parses INSERT INTO t [(columns)] query, where t is a name or a path.
-func (c *cursor) insert() *ast.Pipeline {
-	v := &ast.Insert{}
-	start := c.next().Pos
-	c.expectWord("INTO", "after INSERT")
-	if t := *c.peek(); t.Type == lex.String || t.Type == lex.Param {
-		v.Path = &ast.Text{}
-		if err := parseText(c.lex, v.Path); err != nil {
-			c.failExpecting(expectedConstruct, "expected a table after INSERT INTO, found %s", describe(t))
-		}
-		c.end = after(t)
-	} else {
-		name := c.tableName()
-		v.Table = &name
-	}
-	if c.isOp("(") && !c.startsNestedQuery(true) {
-		v.Columns = c.columnNames()
-	}
-	v.Span = c.span(start)
-	p := c.query("after INSERT INTO")
-	p.Verbs = append(p.Verbs, v)
-	p.Span = c.span(start)
-	return p
-}
-
-// copy parses COPY t TO 'path' (options), or COPY (query) TO.
+// copy parses COPY t TO 'path' (options), COPY (query) TO …, or COPY t [(columns)] FROM ….
 func (c *cursor) copy() *ast.Pipeline {
 	start := c.next().Pos
 	p := &ast.Pipeline{}
-	if c.isOp("(") {
+	switch {
+	case c.isOp("("):
 		open := c.next().Pos
 		p = c.query("after COPY (")
 		c.expectClose(")", "to end the query", open)
-	} else {
+	case c.copiesFromFile():
+		v := &ast.Insert{Table: c.tableName()}
+		if c.isOp("(") {
+			v.Columns = c.columnNames()
+		}
+		v.Span = c.span(start)
+		c.next()
+		file := c.copiedFile()
+		p.From, p.Verbs = &ast.Source{Span: file.Span, Path: file.Path, Options: file.Options}, []ast.Verb{v}
+		p.Span = c.span(start)
+		return p
+	default:
 		from, err := parseSource(c)
 		if err != nil {
 			panic(syntaxPanic{explainError(err, "COPY")})
 		}
 		p.From = from
 	}
-	if t := *c.peek(); lex.WordOf(t) == "FROM" {
-		panic(syntaxPanic{
-			diagAt(t.Pos, after(t), "COPY … FROM is not supported", "write INSERT INTO t FROM 'file.csv'"),
-		})
-	}
 	c.expectWord("TO", "after the source of COPY")
-	sink, err := sinkRule(c.lex)
-	if err != nil {
-		panic(syntaxPanic{explainError(err, "COPY")})
-	}
-	c.end = sink.EndPos
+	sink := c.copiedFile()
 	p.Verbs = append(p.Verbs, &ast.Into{Span: sink.Span, Sink: sink})
 	p.Span = c.span(start)
 	return p
+}
+
+// copiesFromFile reports whether FROM comes before TO in the rest of a COPY statement.
+func (c *cursor) copiesFromFile() bool {
+	at := c.lex.MakeCheckpoint()
+	defer c.lex.LoadCheckpoint(at)
+	if !isName(*c.peek()) {
+		return false
+	}
+	for !c.peek().EOF() && !c.isWord("TO") && !c.isWord("FROM") {
+		c.lex.Next()
+	}
+	return c.isWord("FROM") && c.peek2().Type == lex.String
+}
+
+// copiedFile parses the path and the options of COPY. As in PostgreSQL and DuckDB, the equals sign
+// of an option may be omitted, and so may the value true.
+func (c *cursor) copiedFile() *ast.Sink {
+	start, at := c.peek().Pos, c.lex.MakeCheckpoint()
+	file := &ast.Sink{Path: &ast.Text{}}
+	hasPath := parseText(c.lex, file.Path) == nil
+	if c.acceptWord("WITH"); !hasPath || !c.isOp("(") || c.hasEqualsAfterOption() {
+		c.lex.LoadCheckpoint(at)
+		sink, err := sinkRule(c.lex)
+		if err != nil {
+			panic(syntaxPanic{explainError(err, "COPY")})
+		}
+		c.end = sink.EndPos
+		return sink
+	}
+	open := c.next().Pos
+	file.Options = &ast.Options{}
+	for first := true; first || c.acceptOp(","); first = false {
+		o := &ast.Option{Name: new(c.name(true, "the name of an option"))}
+		switch o.Name.Text = strings.ToLower(o.Name.Text); {
+		case c.isOp(",") || c.isOp(")"):
+			o.Value = &ast.BoolLit{Span: o.Name.Span, Value: true}
+		case c.isOp("("):
+			o.Names = c.columnNames()
+		default:
+			o.Value = c.operand(precOr, "after the name of the option")
+		}
+		o.Span = c.span(o.Name.Pos)
+		file.Options.List = append(file.Options.List, o)
+	}
+	c.expectClose(")", "to end the options", open)
+	file.Span, file.Options.Span = c.span(start), c.span(open)
+	return file
+}
+
+func (c *cursor) hasEqualsAfterOption() bool {
+	at := c.lex.MakeCheckpoint()
+	defer c.lex.LoadCheckpoint(at)
+	c.lex.Next()
+	return c.peek2().Value == "="
 }

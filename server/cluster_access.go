@@ -94,7 +94,9 @@ func (a *clusterAccess) Open(ctx context.Context) (*engine.Session, func(error) 
 	if err != nil {
 		return nil, nil, preferCause(ctx, err)
 	}
-	return c.Engine.NewSession(nil), func(err error) error {
+	s := c.Engine.NewSession(nil)
+	return s, func(err error) error {
+		s.Close(ctx)
 		return errors.Join(preferCause(ctx, err), a.release(token, c))
 	}, nil
 }

@@ -135,7 +135,16 @@ func (q *queryFlags) session(cmd *cobra.Command) (s *engine.Session, done func(e
 		e = q.engine()
 		done = func(err error) error { return errors.Join(err, e.Close()) }
 	}
-	s = e.NewSession(params)
+	opened, closeEngine := e.NewSession(params), done
+	s, done = opened, func(err error) error {
+		opened.Close(cmd.Context())
+		return closeEngine(err)
+	}
+	if name := os.Getenv("RAINSQL_TEMP_SCHEMA"); name != "" {
+		if err := s.UseTemporarySchema(name); err != nil {
+			return nil, nil, done(err)
+		}
+	}
 	for name, value := range settings {
 		if err := s.Set(name, value); err != nil {
 			return nil, nil, done(errkind.Usage.Wrap(err))

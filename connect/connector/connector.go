@@ -114,6 +114,8 @@ type Table struct {
 	Notices  []string           // warnings for the user
 	ReadOnce bool               // the rows cannot be replayed, so a stream keeps no checkpoint
 	Figures  connect.Statistics // nil if no statistics are available
+	// Version is the version of a single file in the store, for connect.Options.ReplacedVersion.
+	Version uint64
 	// HasNoRows indicates that the table is empty, so a statement may refer to any column name.
 	HasNoRows bool
 	// HasUnsampledKey reports whether JSON rows beyond the sample may contain the given key, at any

@@ -103,7 +103,7 @@ func (k fileKind) checkMode(o connect.Options) error {
 	if err := k.checkWritable(); err != nil {
 		return err
 	}
-	if mode == connect.Append && !k.canAppend() {
+	if mode == connect.Append && !k.canAppend() && !o.AddsRowGroups {
 		return &connect.Error{
 			Msg:  "mode = 'append': " + k.withArticle() + " file cannot be appended to",
 			Hint: "use jsonl or csv, or write a second file and read both with a glob",

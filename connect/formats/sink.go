@@ -43,6 +43,9 @@ func NewSink(place Place, path, display string, schema types.Schema, o connect.O
 	if err != nil {
 		return nil, err
 	}
+	if o.AddsRowGroups {
+		return newParquetAppender(out, display, schema, o)
+	}
 	fresh := true
 	if k.canAppend() {
 		var cut bool
@@ -56,6 +59,19 @@ func NewSink(place Place, path, display string, schema types.Schema, o connect.O
 	sink, err := newSink(out, enc, k, display, schema, o, fresh)
 	if err != nil {
 		return nil, errors.Join(connect.WithFile(err, display), out.Abort())
+	}
+	return sink, nil
+}
+
+// newParquetAppender returns a sink that appends row groups to the existing file of a target.
+func newParquetAppender(out Target, display string, schema types.Schema, o connect.Options) (connect.Sink, error) {
+	old, err := out.Existing()
+	if err != nil {
+		return nil, errors.Join(err, out.Abort())
+	}
+	sink, err := parquet.NewAppender(out, old, display, schema, o)
+	if err != nil {
+		return nil, errors.Join(err, out.Abort())
 	}
 	return sink, nil
 }

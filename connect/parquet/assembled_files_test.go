@@ -53,7 +53,7 @@ func assembleFile(columns int32, elems []meta.Element, order []int, groups ...as
 		listed[i] = written[at]
 	}
 	footer := meta.AppendFile(nil, append([]meta.Element{branch("schema", meta.Required, meta.None, columns)},
-		elems...), len(leaves), rows, listed, "test")
+		elems...), len(leaves), rows, listed, "test", "")
 	return append(binary.LittleEndian.AppendUint32(append(data, footer...), uint32(len(footer))), magic...)
 }
 

@@ -25,7 +25,7 @@ func claiming(rows int64, columns, bytes int) []byte {
 		})
 		data = append(data, make([]byte, bytes)...)
 	}
-	footer := meta.AppendFile(nil, schema, columns, rows, []meta.WrittenGroup{group}, "test")
+	footer := meta.AppendFile(nil, schema, columns, rows, []meta.WrittenGroup{group}, "test", "")
 	data = append(data, footer...)
 	return append(binary.LittleEndian.AppendUint32(data, uint32(len(footer))), magic...)
 }

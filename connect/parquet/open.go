@@ -76,8 +76,10 @@ func (s *Source) decodeFooter(footer []byte) (any, error) {
 	if s.cols, s.leaves, err = newTree(f.Schema); err != nil {
 		return nil, damaged(s.display, err.Error())
 	}
-	s.fileLayout = &fileLayout{elements: f.Schema, orders: f.Orders, createdBy: f.CreatedBy}
-	return s.fileLayout, s.listGroups(f)
+	s.fileLayout = &fileLayout{elements: f.Schema, orders: f.Orders, createdBy: f.CreatedBy, table: f.Table}
+	err = s.listGroups(f)
+	s.unused = s.in.Size() - int64(len(magic)+len(footer)+trailBytes) - s.groupBytes()
+	return s.fileLayout, err
 }
 
 func damaged(display, msg string) error {

@@ -44,15 +44,26 @@ type Sink struct {
 	done   bool
 	limit  int64 // maximum rows per row group
 	err    error // first error; the sink is unusable once it is set
+
+	table string // the table definition for the footer
 }
 
-// NewSink returns a sink that writes a Parquet file to the given output. The options are ignored.
-func NewSink(out write.Output, schema types.Schema, _ connect.Options) (connect.Sink, error) {
+// NewSink returns a sink that writes a Parquet file to the given output. The only option that has
+// an effect is TableDefinition.
+func NewSink(out write.Output, schema types.Schema, o connect.Options) (connect.Sink, error) {
+	s, err := newSink(out, schema, o)
+	if err != nil {
+		return nil, err // returning s would wrap a nil pointer in a non-nil interface
+	}
+	return s, nil
+}
+
+func newSink(out write.Output, schema types.Schema, o connect.Options) (*Sink, error) {
 	if err := Check(schema); err != nil {
 		return nil, err
 	}
 	p := schemaWriter{elems: []meta.Element{{Name: "schema", Children: int32(len(schema))}}}
-	s := &Sink{out: out, schema: schema, limit: groupRows}
+	s := &Sink{out: out, schema: schema, limit: groupRows, table: o.TableDefinition}
 	for _, f := range schema {
 		w, err := p.field(f, nil, 0, 0)
 		if err != nil {
@@ -159,7 +170,7 @@ func (s *Sink) end() error {
 	if err := s.endGroup(); err != nil {
 		return err
 	}
-	footer := meta.AppendFile(nil, s.elems, len(s.leaves), s.all, s.groups, createdBy)
+	footer := meta.AppendFile(nil, s.elems, len(s.leaves), s.all, s.groups, createdBy, s.table)
 	footer = binary.LittleEndian.AppendUint32(footer, uint32(len(footer)))
 	return s.put(append(footer, magic...))
 }

@@ -42,6 +42,8 @@ type fileLayout struct {
 	groups    []group
 	orders    []bool
 	createdBy string
+	table     string // the table definition in the footer
+	unused    int64  // bytes that belong to neither a row group nor the footer
 	spread    sync.Once
 	spreads   []valueExtent // indexed by leaf; initialized by spread.Do
 }

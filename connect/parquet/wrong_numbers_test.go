@@ -56,7 +56,7 @@ func smallFileWith(ofFooter bool, change func(f *smallFile)) []byte {
 	data := append([]byte(magic), pages...)
 	schema := append([]meta.Element{{Name: "schema", Children: int32(len(f.elems))}}, f.elems...)
 	footer := meta.AppendFile(nil, schema, len(f.elems), f.rows,
-		slices.Repeat([]meta.WrittenGroup{f.group}, f.groups), "test")
+		slices.Repeat([]meta.WrittenGroup{f.group}, f.groups), "test", "")
 	data = append(data, footer...)
 	return append(binary.LittleEndian.AppendUint32(data, uint32(len(footer))), magic...)
 }

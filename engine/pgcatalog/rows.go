@@ -8,43 +8,51 @@ import (
 
 // rowsOf maps each non-empty catalog to the function that builds its rows.
 var rowsOf = map[string]func(*session) []row{
-	"pg_catalog.pg_class":               classRows,
-	"pg_catalog.pg_attribute":           attributeRows,
-	"pg_catalog.pg_type":                func(*session) []row { return typeRows() },
-	"pg_catalog.pg_proc":                func(*session) []row { return functionRows() },
-	"pg_catalog.pg_namespace":           namespaceRows,
-	"pg_catalog.pg_database":            databaseRows,
-	"pg_catalog.pg_roles":               roleRows,
-	"pg_catalog.pg_user":                userRows,
-	"pg_catalog.pg_am":                  accessMethodRows,
-	"pg_catalog.pg_collation":           collationRows,
-	"pg_catalog.pg_tablespace":          tablespaceRows,
-	"pg_catalog.pg_settings":            settingRows,
-	"pg_catalog.pg_tables":              tableRows,
-	"pg_catalog.pg_matviews":            materializedViewRows,
-	"pg_catalog.pg_views":               viewRows,
-	"pg_catalog.pg_stat_user_tables":    tableStatisticsRows,
-	"pg_catalog.pg_rewrite":             ruleRows,
-	"pg_catalog.pg_get_keywords":        keywordRows,
-	"pg_catalog.rainsql_type_names":     typeNameRows,
-	"pg_catalog.rainsql_view_texts":     viewTextRows,
-	"information_schema.character_sets": characterSetRows,
-	"information_schema.schemata":       schemaRows,
-	"information_schema.tables":         informationTableRows,
-	"information_schema.columns":        informationColumnRows,
-	"information_schema.views":          informationViewRows,
+	"pg_catalog.pg_class":                  classRows,
+	"pg_catalog.pg_attribute":              attributeRows,
+	"pg_catalog.pg_type":                   func(*session) []row { return typeRows() },
+	"pg_catalog.pg_proc":                   func(*session) []row { return functionRows() },
+	"pg_catalog.pg_namespace":              namespaceRows,
+	"pg_catalog.pg_database":               databaseRows,
+	"pg_catalog.pg_roles":                  roleRows,
+	"pg_catalog.pg_user":                   userRows,
+	"pg_catalog.pg_am":                     accessMethodRows,
+	"pg_catalog.pg_collation":              collationRows,
+	"pg_catalog.pg_tablespace":             tablespaceRows,
+	"pg_catalog.pg_settings":               settingRows,
+	"pg_catalog.pg_tables":                 tableRows,
+	"pg_catalog.pg_matviews":               materializedViewRows,
+	"pg_catalog.pg_views":                  viewRows,
+	"pg_catalog.pg_stat_user_tables":       tableStatisticsRows,
+	"pg_catalog.pg_rewrite":                ruleRows,
+	"pg_catalog.pg_get_keywords":           keywordRows,
+	"pg_catalog.rainsql_type_names":        typeNameRows,
+	"pg_catalog.rainsql_view_texts":        viewTextRows,
+	"information_schema.character_sets":    characterSetRows,
+	"information_schema.schemata":          schemaRows,
+	"information_schema.tables":            informationTableRows,
+	"information_schema.columns":           informationColumnRows,
+	"pg_catalog.pg_attrdef":                defaultRows,
+	"pg_catalog.pg_constraint":             constraintRows,
+	"pg_catalog.pg_index":                  indexRows,
+	"information_schema.table_constraints": tableConstraintRows,
+	"information_schema.key_column_usage":  keyColumnRows,
+	"information_schema.views":             informationViewRows,
 }
 
 func characterSetRows(*session) []row {
 	return []row{{"character_set_name": "UTF8", "character_repertoire": "UCS", "form_of_use": "UTF8"}}
 }
 
-func namespaceRows(*session) []row {
-	return []row{
+func namespaceRows(s *session) []row {
+	rows := []row{
 		{"oid": catalogOID, "nspname": "pg_catalog", "nspowner": ownerOID},
-		{"oid": publicOID, "nspname": "public", "nspowner": ownerOID},
 		{"oid": informationOID, "nspname": "information_schema", "nspowner": ownerOID},
 	}
+	for _, name := range s.schemas {
+		rows = append(rows, row{"oid": schemaOID(name), "nspname": name, "nspowner": ownerOID})
+	}
+	return rows
 }
 
 func databaseRows(s *session) []row {
@@ -114,10 +122,13 @@ func classRows(s *session) []row {
 	for i := range s.tables {
 		t := &s.tables[i]
 		more := row{"reltuples": t.Rows, "relnatts": nil}
+		if t.Temporary {
+			more["relpersistence"] = "t"
+		}
 		if t.Bytes >= 0 {
 			more["relpages"] = (t.Bytes + pageBytes - 1) / pageBytes
 		}
-		rows = append(rows, newClassRow(t.oid, t.Name, publicOID, t.kind(), more))
+		rows = append(rows, newClassRow(t.oid, t.Name, int(schemaOID(t.Schema)), t.kind(), more))
 	}
 	return rows
 }
@@ -151,7 +162,11 @@ func attributeRows(s *session) []row {
 	}
 	for _, t := range s.tables {
 		for i, f := range t.Columns {
-			rows = append(rows, newAttributeRow(t.oid, i, f))
+			r, column := newAttributeRow(t.oid, i, f), t.Constraints.Columns[f.Name]
+			if r["attnotnull"], r["atthasdef"] = column.NotNull, column.Default != nil; column.Identity {
+				r["attidentity"] = "d"
+			}
+			rows = append(rows, r)
 		}
 	}
 	return rows
@@ -198,7 +213,7 @@ func innermost(t types.Type) types.Type {
 func tableRows(s *session) (rows []row) {
 	for _, t := range s.tables {
 		if t.kind() == "r" {
-			rows = append(rows, row{"schemaname": "public", "tablename": t.Name, "tableowner": s.User})
+			rows = append(rows, row{"schemaname": t.Schema, "tablename": t.Name, "tableowner": s.User})
 		}
 	}
 	return rows
@@ -208,7 +223,7 @@ func viewRows(s *session) (rows []row) {
 	for _, t := range s.tables {
 		if t.kind() == "v" {
 			rows = append(rows, row{
-				"schemaname": "public", "viewname": t.Name, "viewowner": s.User, "definition": t.Definition,
+				"schemaname": t.Schema, "viewname": t.Name, "viewowner": s.User, "definition": t.Definition,
 			})
 		}
 	}
@@ -219,7 +234,7 @@ func materializedViewRows(s *session) (rows []row) {
 	for _, t := range s.tables {
 		if t.Materialized {
 			rows = append(rows, row{
-				"schemaname": "public", "matviewname": t.Name, "matviewowner": s.User, "ispopulated": true,
+				"schemaname": t.Schema, "matviewname": t.Name, "matviewowner": s.User, "ispopulated": true,
 				"definition": t.Definition,
 			})
 		}
@@ -231,7 +246,7 @@ func tableStatisticsRows(s *session) (rows []row) {
 	for _, t := range s.tables {
 		if t.kind() != "v" {
 			rows = append(rows, row{
-				"relid": t.oid, "schemaname": "public", "relname": t.Name, "n_live_tup": max(t.Rows, 0),
+				"relid": t.oid, "schemaname": t.Schema, "relname": t.Name, "n_live_tup": max(t.Rows, 0),
 			})
 		}
 	}
@@ -251,7 +266,7 @@ func ruleRows(s *session) (rows []row) {
 }
 
 func schemaRows(s *session) (rows []row) {
-	for _, name := range []string{"pg_catalog", "public", "information_schema"} {
+	for _, name := range append([]string{"pg_catalog", "information_schema"}, s.schemas...) {
 		rows = append(rows, row{"catalog_name": s.Database, "schema_name": name, "schema_owner": s.User})
 	}
 	return rows
@@ -276,7 +291,9 @@ func informationTableRows(s *session) (rows []row) {
 		if t.kind() != "r" {
 			insertable = "NO"
 		}
-		add("public", t.Name, t.kind(), insertable)
+		if add(t.Schema, t.Name, t.kind(), insertable); t.Temporary {
+			rows[len(rows)-1]["table_type"] = "LOCAL TEMPORARY"
+		}
 	}
 	return rows
 }
@@ -289,7 +306,17 @@ func informationColumnRows(s *session) (rows []row) {
 	}
 	for _, t := range s.tables {
 		for i, f := range t.Columns {
-			rows = append(rows, s.newColumnRow("public", t.Name, i, f))
+			r, column := s.newColumnRow(t.Schema, t.Name, i, f), t.Constraints.Columns[f.Name]
+			if column.NotNull {
+				r["is_nullable"] = "NO"
+			}
+			if column.Default != nil {
+				r["column_default"] = column.Default.Text
+			}
+			if column.Identity {
+				r["is_identity"], r["identity_generation"] = "YES", "BY DEFAULT"
+			}
+			rows = append(rows, r)
 		}
 	}
 	return rows
@@ -331,7 +358,7 @@ func informationViewRows(s *session) (rows []row) {
 	for _, t := range s.tables {
 		if t.Definition != "" {
 			rows = append(rows, row{
-				"table_catalog": s.Database, "table_schema": "public", "table_name": t.Name,
+				"table_catalog": s.Database, "table_schema": t.Schema, "table_name": t.Name,
 				"view_definition": t.Definition, "check_option": "NONE", "is_updatable": "NO",
 				"is_insertable_into": "NO",
 			})

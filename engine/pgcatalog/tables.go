@@ -8,6 +8,7 @@ import (
 
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/listing"
+	"github.com/rainsql/rainsql/internal/tabledef"
 )
 
 // A Client describes a client connected through the PostgreSQL protocol.
@@ -36,6 +37,7 @@ const (
 
 // A UserTable is a table or view that a session can reference by name.
 type UserTable struct {
+	Schema     string
 	Name       string
 	Definition string // view definition, or "" for a table
 	Bytes      int64  // -1 if unknown
@@ -44,6 +46,8 @@ type UserTable struct {
 	// Materialized is set for a materialized view. The Definition of such a view is empty if the
 	// definition cannot be read.
 	Materialized bool
+	Temporary    bool
+	Constraints  tabledef.Definition // filled in together with Columns
 
 	oid int64
 }
@@ -55,12 +59,15 @@ type Source interface {
 	// UserTables returns the session's tables and views. If withColumns is set, it opens their
 	// files to fill in Columns.
 	UserTables(withColumns bool) ([]UserTable, error)
+	// Schemas returns the names of the schemas that contain the session's tables.
+	Schemas() ([]string, error)
 }
 
 // session holds the data from which catalog rows are built.
 type session struct {
 	*Client
-	tables []UserTable
+	tables  []UserTable
+	schemas []string
 }
 
 // A row maps column names to values. Missing columns default to 0, false or NULL.
@@ -78,13 +85,19 @@ func Table(name string, from Source) (t listing.Table, ok bool, err error) {
 	t.Schema = relation.Columns
 	var tables []UserTable
 	if build := rowsOf[name]; build != nil {
-		if usesTables[name] {
+		if usesTables[name] || needsColumns[name] {
 			if tables, err = from.UserTables(needsColumns[name]); err != nil {
 				return t, true, err
 			}
 			numberTables(tables)
 		}
-		for _, r := range build(&session{cmp.Or(from.Client(), otherClient), tables}) {
+		s := &session{Client: cmp.Or(from.Client(), otherClient), tables: tables}
+		if short == "pg_namespace" || short == "schemata" {
+			if s.schemas, err = from.Schemas(); err != nil {
+				return t, true, err
+			}
+		}
+		for _, r := range build(s) {
 			t.Add(relation.cells(r)...)
 		}
 	}
@@ -114,18 +127,31 @@ func (r *Relation) cells(values row) []any {
 // numberTables derives each table's OID from its name, so that all servers and sessions agree on
 // it.
 func numberTables(tables []UserTable) {
-	slices.SortFunc(tables, func(a, b UserTable) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(tables, func(a, b UserTable) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Schema, b.Schema))
+	})
 	taken := make(map[int64]bool, len(tables))
 	for i := range tables {
-		h := fnv.New32a()
-		_, _ = h.Write([]byte(tables[i].Name)) // never fails
-		oid := int64(h.Sum32()>>1) | firstTableOID
+		oid := oidOf(strings.TrimPrefix(tables[i].Schema+"."+tables[i].Name, "public."))
 		for taken[oid] {
 			oid++
 		}
 		taken[oid] = true
 		tables[i].oid = oid
 	}
+}
+
+func oidOf(name string) int64 {
+	h := fnv.New32a()
+	_, _ = h.Write([]byte(name)) // never fails
+	return int64(h.Sum32()>>1) | firstTableOID
+}
+
+func schemaOID(name string) int64 {
+	if name == "public" {
+		return publicOID
+	}
+	return oidOf(name + ".")
 }
 
 // usesTables lists the catalogs that describe user tables. needsColumns lists the catalogs that
@@ -137,5 +163,9 @@ var (
 		"pg_catalog.pg_rewrite": true, "pg_catalog.rainsql_view_texts": true, "information_schema.tables": true,
 		"information_schema.columns": true, "information_schema.views": true,
 	}
-	needsColumns = map[string]bool{"pg_catalog.pg_attribute": true, "information_schema.columns": true}
+	needsColumns = map[string]bool{
+		"pg_catalog.pg_attribute": true, "information_schema.columns": true, "pg_catalog.pg_attrdef": true,
+		"pg_catalog.pg_constraint": true, "pg_catalog.pg_index": true, "information_schema.table_constraints": true,
+		"information_schema.key_column_usage": true,
+	}
 )

@@ -46,6 +46,7 @@ func (c fileConnector) Describe(ctx context.Context, path string, o connect.Opti
 		c.session.Seen.RecordMetadata(path, many.Metadata())
 	}
 	t.Figures, _ = src.(connect.Statistics)
+	t.Version = c.session.batch.versionRead(path)
 	if text, ok := src.(interface {
 		ParsingAdvice(column, text string) (string, types.Type)
 	}); ok {

@@ -182,7 +182,7 @@ func (p StorePlace) Create(path, display string, mode connect.WriteMode) (format
 	}
 	return &storeTarget{
 		Writer: w, place: p, path: path, display: display, tail: mode == connect.Append,
-		replaces: mode == connect.Replace,
+		replaces: mode == connect.Replace && (p.over == nil || *p.over == 0),
 	}, nil
 }
 
@@ -255,7 +255,7 @@ type storeTarget struct {
 	place         StorePlace
 	path, display string
 	tail          bool // rows are appended to the file
-	replaces      bool // rows replace the file's contents
+	replaces      bool // rows replace the file's contents, and the writer does not require a version yet
 }
 
 // Write implements io.Writer.

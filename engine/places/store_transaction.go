@@ -32,6 +32,13 @@ func (b *storeTransaction) recordRead(f sdfs.FileInfo) {
 	b.read[f.Name] = f.Version
 }
 
+// versionRead returns the version of a file that the query has read, or 0.
+func (b *storeTransaction) versionRead(name string) uint64 {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.read[name]
+}
+
 func (b *storeTransaction) hasRead(name string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -79,7 +79,7 @@ func OpenView(ctx context.Context, opener *places.SessionOpener, path string) (*
 	// After a restore to another cluster, the directory can belong to a different job.
 	if f == nil || f.Keyed == nil || f.Keyed.View == nil || len(f.Keyed.View.Schema) < len(file.Columns) ||
 		!strings.Contains(f.Query, file.Query) {
-		name := strings.TrimSuffix(path, analyze.MaterializedViewExtension)
+		name := analyze.ViewJobName(path)
 		return nil, &connect.Error{
 			Msg: fmt.Sprintf("the job that maintains materialized view %s has been dropped, "+
 				"or has not run since a restore", name),

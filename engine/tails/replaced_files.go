@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/rainsql/rainsql/connect/formats"
 	"github.com/rainsql/rainsql/sdfs"
 )
 
@@ -50,10 +51,14 @@ func (t *StoreTail) unreadReplaced(
 				continue
 			}
 			if f.Size() > r.From {
-				return FileRange{
+				p = FileRange{
 					Name: f.Info().Name, From: r.From, To: f.Size(), Lines: r.Lines, Last: true, ID: r.ID,
 					Generation: r.Generation, Left: true,
-				}, nil
+				}
+				if o, err := formats.ResolveOptions(p.Name, p.Name, t.options); err == nil && !formats.CanFollow(p.Name, o) {
+					p.From, p.Lines = 0, 0
+				}
+				return p, nil
 			}
 		}
 		next := max(r.Generation+1, now-min(now, maxReplacedContents))

@@ -234,7 +234,7 @@ func (t *StoreTail) readableRange(
 	}
 	defer in.Close() //nolint:errcheck // read-only
 	if !formats.CanFollow(info.Name, o) {
-		p.Last = true
+		p.From, p.Lines, p.Last = 0, 0, true // an INSERT can extend a Parquet file, which is readable only as a whole
 		return p, t.later.check(ctx, in, p, o)
 	}
 	p.To, err = formats.WholeRowsEnd(ctx, in, r.From, maxEpochBytesOfFile, info.Name, o)

@@ -70,6 +70,12 @@ func (a *Assert) assertionError(b *op.Batch, passing []int32) error {
 		}
 		lines = append(lines, "  "+a.describeRow(b, int(row)))
 	}
+	if a.spec.Kind != errkind.Unknown { // the row's line in a source file would be misleading for a table
+		if len(a.spec.Columns) == 0 {
+			return a.spec.Kind.New(a.spec.Message)
+		}
+		return a.spec.Kind.New(a.spec.Message + "\n" + strings.Join(lines, "\n"))
+	}
 	return &expr.RowError{
 		Row: first, Err: errkind.Assertion.New("ASSERT failed: " + a.spec.Message + "\n" + strings.Join(lines, "\n")),
 	}

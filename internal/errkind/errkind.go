@@ -42,8 +42,10 @@ const (
 	DivisionByZero Kind = "division_by_zero"
 	TooManyRows    Kind = "too_many_rows" // a scalar subquery returned more than one row
 	Assertion      Kind = "assertion"
-	BadInput       Kind = "bad_input"   // a source or target cannot be read or written as specified
-	FileDenied     Kind = "file_denied" // denied by the storage system, not by a rainsql role
+	NullValue      Kind = "null_value"    // violates NOT NULL
+	DuplicateKey   Kind = "duplicate_key" // violates PRIMARY KEY or UNIQUE
+	BadInput       Kind = "bad_input"     // a source or target cannot be read or written as specified
+	FileDenied     Kind = "file_denied"   // denied by the storage system, not by a rainsql role
 	ProgramFailed  Kind = "program_failed"
 	Conflict       Kind = "conflict" // conflict with a concurrent change
 )

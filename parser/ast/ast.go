@@ -51,6 +51,8 @@ type Name struct {
 	Span
 	Text   string
 	Quoted bool
+	// Schema is the qualifier of a table name, or nil. Source has its own field for the qualifier.
+	Schema *Name
 }
 
 // A Pipeline is a source followed by the verbs applied to it, in order. If From is nil, the input

@@ -65,16 +65,6 @@ type PackedRows struct {
 	Text  string
 }
 
-// Insert is INSERT INTO t (columns). It ends a pipeline and appends the rows to the named Table or
-// to the file at Path.
-type Insert struct {
-	Span
-	Table   *Name
-	Path    *Text
-	Columns []*Name // target columns in pipeline order; empty means all
-}
-
-func (*Insert) verb()      {}
 func (*Select) verb()      {}
 func (*Values) verb()      {}
 func (*GroupingKey) expr() {}

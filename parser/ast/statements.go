@@ -33,12 +33,12 @@ type CreateSource struct {
 	Source *Source `parser:"FROM @@"`
 }
 
-// CreateIndex is CREATE INDEX [IF NOT EXISTS] [name] ON table (keys).
+// CreateIndex is CREATE [UNIQUE] INDEX [IF NOT EXISTS] [name] ON table (keys).
 type CreateIndex struct {
 	Span
-	IfNotExists bool
-	Name, Table *Name // Name is nil if it is omitted
-	Keys        []*SortKey
+	Unique, IfNotExists bool
+	Name, Table         *Name // Name is nil if it is omitted
+	Keys                []*SortKey
 }
 
 // CreateSchema is CREATE SCHEMA [IF NOT EXISTS] name.
@@ -66,18 +66,18 @@ type CreateSavepoint struct {
 	Job *Name `parser:"'FOR' 'JOB' @@"`
 }
 
-// Control is DROP JOB | SOURCE | FUNCTION | TABLE | [MATERIALIZED] VIEW [IF EXISTS] name [DRAIN]
-// [CASCADE], PAUSE JOB name or RESUME JOB name.
+// Control is DROP JOB | SOURCE | FUNCTION | SCHEMA | TABLE | [MATERIALIZED] VIEW [IF EXISTS] name
+// [DRAIN] [CASCADE], PAUSE JOB name or RESUME JOB name.
 type Control struct {
 	Span
 	Action       string  `parser:"( @( DROP | 'PAUSE' | 'RESUME' )"`
 	Materialized bool    `parser:"@( (?= 'MATERIALIZED' 'VIEW' ) 'MATERIALIZED' )?"`
-	Object       string  `parser:"@( 'JOB' | 'SOURCE' | 'FUNCTION' | 'TABLE' | 'VIEW' ) )"`
+	Object       string  `parser:"@( 'JOB' | 'SOURCE' | 'FUNCTION' | 'SCHEMA' | 'TABLE' | 'VIEW' ) )"`
 	IfExists     bool    `parser:"@( (?= 'IF' EXISTS ) 'IF' EXISTS )?"`
 	Qualifiers   []*Name `parser:"( (?= ( Ident | Quoted ) '.' ) @@ '.' )*"` // database and schema
 	Name         *Name   `parser:"@@"`
 	Drain        bool    `parser:"@'DRAIN'?"`
-	Cascade      bool    `parser:"@'CASCADE'?"`
+	Cascade      bool    `parser:"( @'CASCADE' | 'RESTRICT' )?"`
 }
 
 // Explain is EXPLAIN [ANALYZE] [(format = …)] pipeline.

@@ -363,13 +363,6 @@ type Into struct {
 	Table *CreateTable
 }
 
-// CreateTable is the start of CREATE [OR REPLACE] TABLE [IF NOT EXISTS] name.
-type CreateTable struct {
-	Name                 *Name
-	Replace, IfNotExists bool
-	HasConstraints       bool // a column is declared NOT NULL, UNIQUE or PRIMARY KEY
-}
-
 func (*Filter) verb()    {}
 func (*Transform) verb() {}
 func (*Exec) verb()      {}

@@ -61,17 +61,16 @@ func (b *builder) body(body ast.Body) *doc {
 		query := *s
 		query.Verbs = s.Verbs[:last]
 		if insert, ok := s.Verbs[last].(*ast.Insert); ok {
-			return cat(b.verb(insert), hardBreak(b.toks.at(insert.EndPos.Offset)), b.pipeline(&query))
+			return b.insert(insert, &query)
 		}
 		if into, ok := s.Verbs[last].(*ast.Into); ok && into.Table != nil {
-			head := createHead("TABLE", into.Table.Replace, into.Table.IfNotExists, into.Table.Name)
-			return cat(text(head), hardBreak(b.toks.at(into.EndPos.Offset)), b.pipeline(&query))
+			return b.createTable(into, &query)
 		}
 		return b.pipeline(s)
 	case *ast.Let:
 		return cat(text("LET "+name(s.Name)+" = "), b.nested(s.Value))
 	case *ast.CreateView:
-		return cat(text(createHead(optional(s.Materialized, "MATERIALIZED ")+"VIEW", s.Replace, s.IfNotExists, s.Name)),
+		return cat(text(createHead(optional(s.Materialized, "MATERIALIZED ")+"VIEW", s.Replace, s.IfNotExists, s.Name)+" AS"),
 			hardBreak(s.Value.Pos.Offset),
 			b.pipeline(s.Value))
 	case *ast.CreateFunction:
@@ -95,13 +94,19 @@ func (b *builder) body(body ast.Body) *doc {
 		return cat(head, text(optional(s.AllowStateLoss, " ALLOW STATE LOSS")+" AS"), hardBreak(s.Value.Pos.Offset),
 			b.pipeline(s.Value))
 	case *ast.CreateIndex:
-		head := "CREATE INDEX " + optional(s.IfNotExists, "IF NOT EXISTS ")
+		head := "CREATE " + optional(s.Unique, "UNIQUE ") + "INDEX " + optional(s.IfNotExists, "IF NOT EXISTS ")
 		if s.Name != nil {
 			head += name(s.Name) + " "
 		}
 		return cat(text(head+"ON "+tableName(s.Table)+" ("), joined(b.sortKeys(s.Keys)), text(")"))
 	case *ast.CreateSchema:
-		return text("CREATE SCHEMA " + optional(s.IfNotExists, "IF NOT EXISTS ") + name(s.Name))
+		return text("CREATE SCHEMA " + optional(s.IfNotExists, "IF NOT EXISTS ") + tableName(s.Name))
+	case *ast.Modify:
+		return b.modify(s)
+	case *ast.Alter:
+		return b.alter(s)
+	case *ast.Refresh:
+		return text("REFRESH MATERIALIZED VIEW " + tableName(s.Name))
 	case *ast.CreateSavepoint:
 		return cat(text("CREATE SAVEPOINT "), b.expr(s.Dir.Value), text(" FOR JOB "+name(s.Job)))
 	case *ast.Control:
@@ -109,7 +114,7 @@ func (b *builder) body(body ast.Body) *doc {
 			optional(s.IfExists, " IF EXISTS")
 		head += " "
 		for _, q := range s.Qualifiers {
-			head += name(q) + "."
+			head += tableName(q) + "."
 		}
 		return text(head + tableName(s.Name) + optional(s.Drain, " DRAIN") + optional(s.Cascade, " CASCADE"))
 	case *ast.Explain:
@@ -132,11 +137,6 @@ func (b *builder) body(body ast.Body) *doc {
 		return cat(text("SET "+name(s.Name)+" = "), b.expr(s.Value))
 	}
 	return text("")
-}
-
-func createHead(object string, replace, ifNotExists bool, n *ast.Name) string {
-	return "CREATE " + optional(replace, "OR REPLACE ") + object + optional(ifNotExists, " IF NOT EXISTS") + " " +
-		tableName(n) + " AS"
 }
 
 func optional(isPresent bool, words string) string {
@@ -297,21 +297,12 @@ func (b *builder) eventTime(e *ast.EventTime) *doc {
 func sourceName(s *ast.Source) string {
 	n, prefix := *s.Name, ""
 	if s.Schema != nil {
-		n.Text, prefix = n.Text[len(s.Schema.Text)+1:], name(s.Schema)+"."
+		n.Text, prefix = n.Text[len(s.Schema.Text)+1:], tableName(s.Schema)+"."
 	}
 	if s.Call != nil {
 		return prefix + callName(n)
 	}
 	return prefix + tableName(&n)
-}
-
-// tableName formats a table name. It preserves quotes because only unquoted table names are
-// case-insensitive.
-func tableName(n *ast.Name) string {
-	if n.Quoted {
-		return quoteName(n.Text)
-	}
-	return name(n)
 }
 
 func (b *builder) sink(s *ast.Sink) *doc {

@@ -119,11 +119,6 @@ func (b *builder) verb(v ast.Verb) *doc {
 		return cat(text("TEE INTO "), b.sink(v.Sink))
 	case *ast.As:
 		return text("AS " + name(v.Name))
-	case *ast.Insert:
-		if v.Path != nil {
-			return cat(text("INSERT INTO "), b.expr(v.Path.Value), text(columnNames(v.Columns)))
-		}
-		return text("INSERT INTO " + tableName(v.Table) + columnNames(v.Columns))
 	case *ast.Into:
 		return cat(text("INTO "), b.sink(v.Sink))
 	}

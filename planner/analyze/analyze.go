@@ -70,6 +70,7 @@ type Table = connector.Table
 type Query struct {
 	Plan   *logical.Sink
 	Stream *Stream
+	Change *TableChange // nil unless the statement changes a table
 }
 
 // Explain is a bound EXPLAIN statement, which returns the plan of a query instead of its rows.
@@ -93,8 +94,8 @@ type Setting struct{ Name, Value string }
 type Let struct{ Name string }
 
 // A Statement is the result of binding a statement. It is one of *Query, *Explain, *Describe,
-// *Summarize, *Show, *Setting, *Let, *CreateFunction, *CreateView, *DropTable, *Skipped,
-// *CreateJob, *CreateSavepoint, *ControlJob or *DropMaterializedView.
+// *Summarize, *Show, *Setting, *Let, *CreateFunction, *CreateView, *DropTable, *RenameTable,
+// *CreateSchema, *DropSchema, *Skipped, *CreateJob, *CreateSavepoint, *ControlJob or *DropMaterializedView.
 type Statement any
 
 // An Env holds the names that LET and CREATE FUNCTION define during a session. The zero value is
@@ -191,6 +192,16 @@ type Analyzer struct {
 	// started.
 	Running bool
 
+	// HasEarlierServers is set if the plan must be one that the previous release can run.
+	HasEarlierServers bool
+
+	// hasChangedTables is set if an earlier statement changes tables that are not in the "written"
+	// map, so that no table name can be resolved yet.
+	hasChangedTables bool
+	definesJob       bool         // the current statement creates a job
+	change           *TableChange // nil unless the current statement changes a table
+	defaultedColumns []int        // see flagDefaults
+
 	stream        *Stream // nil unless the current statement has FOLLOW
 	streamQueries int     // number of subqueries bound so far that read a stream
 }
@@ -258,7 +269,7 @@ func (a *Analyzer) Bind(st *ast.Statement) (Statement, error) {
 	names, all := a.names[st], a.env
 	a.env = &names
 	defer func() { a.env = all }()
-	a.written, a.hasDropped = map[string]bool{}, false
+	a.written, a.hasDropped, a.hasChangedTables = map[string]bool{}, false, false
 	a.resetStatement()
 	a.diags = &parser.Diagnostics{Source: a.src}
 	var meaning Statement
@@ -273,7 +284,7 @@ func (a *Analyzer) resetStatement() {
 	a.defers, a.afterLet, a.nodes = false, false, 0
 	a.used, a.widths, a.window = usage{bytes: a.used.bytes}, nil, nil
 	a.outer, a.shared, a.letUses = nil, nil, map[*ast.Pipeline]*usedLet{}
-	a.stream = nil
+	a.stream, a.change, a.definesJob, a.defaultedColumns = nil, nil, false, nil
 	a.unsampledKeys, a.views = nil, nil
 }
 

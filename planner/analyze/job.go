@@ -104,6 +104,7 @@ func (a *Analyzer) bindCreateJob(b *ast.CreateJob) *CreateJob {
 		return nil
 	}
 	defer done()
+	a.definesJob = true
 	plan := a.bindQuery(b.Value)
 	if plan == nil || len(a.diags.List) > before {
 		return nil

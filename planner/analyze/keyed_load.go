@@ -71,7 +71,22 @@ func (a *Analyzer) bindKeyedLoad(t *boundTable, s *ast.Sink, p string, o *connec
 	}
 	a.alignColumns(kept, rows)
 	a.newSetOp(kept, rows, logical.UnionAll, "INTO", s)
-	*t = *kept
+	if *t = *kept; isTableFile(p) && err == nil && !t.scope.poison {
+		a.keepDefinition(t, s, p, found, o)
+	}
+}
+
+// keepDefinition makes an upsert enforce and preserve the constraints of a table.
+func (a *Analyzer) keepDefinition(t *boundTable, s *ast.Sink, file string, stored *Table, o *connect.Options) {
+	c := a.newChangedTable(s.Span, file, stored)
+	switch {
+	case c == nil || c.def.Encode() == "":
+	case c.def.Query != "":
+		a.errorf(s, "use REFRESH MATERIALIZED VIEW", "cannot upsert into a materialized view")
+	default:
+		a.enforceDefinition(c, t)
+		o.TableDefinition = c.def.Encode()
+	}
 }
 
 // keepLastChanges reduces a stream to the last change of each key in an epoch. The rest of the

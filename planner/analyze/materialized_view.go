@@ -41,14 +41,37 @@ type ViewCatalog interface {
 	IsJob() bool
 }
 
+// MaterializedViewPath returns the file of the materialized view with the given name.
+func MaterializedViewPath(n *ast.Name) string {
+	if n.Schema == nil || strings.EqualFold(n.Schema.Text, PublicSchema) {
+		return n.Text + MaterializedViewExtension
+	}
+	return SchemaDirectory(schemaText(n.Schema)) + n.Text + MaterializedViewExtension
+}
+
+// ViewJobName returns the name of the job that maintains the materialized view in a file.
+func ViewJobName(file string) string {
+	schema, name := SplitSchema(strings.TrimSuffix(file, MaterializedViewExtension))
+	if schema == PublicSchema {
+		return name
+	}
+	return schema + "." + name
+}
+
+// ViewPathOfJob returns the file of the materialized view that a job would maintain.
+func ViewPathOfJob(job string) string {
+	return strings.Replace(job, ".", schemaExtension, 1) + MaterializedViewExtension
+}
+
 func (a *Analyzer) bindCreateMaterializedView(v *ast.CreateView) Statement {
 	catalog, ok := a.catalog.(ViewCatalog)
 	isJob := ok && catalog.IsJob()
+	schema := a.schemaOf(v.Name)
 	if !isJob {
-		if !a.checkJobsAvailable(v, "materialized views") {
+		if !a.requireSchema(v.Name, schema) {
 			return nil
 		}
-		switch file, ok := a.storedTable(v.Name); {
+		switch file, ok := a.storedInSchema(schema, v.Name); {
 		case !ok:
 			return nil
 		case file != "" && v.IfNotExists:
@@ -59,16 +82,22 @@ func (a *Analyzer) bindCreateMaterializedView(v *ast.CreateView) Statement {
 			return nil
 		}
 	}
-	view := &View{Path: v.Name.Text + MaterializedViewExtension, Query: a.sourceText(v.Value)}
+	view := &View{Path: MaterializedViewPath(v.Name), Query: a.sourceText(v.Value)}
+	a.definesJob = true
 	before := len(a.diags.List)
 	plan := a.bindQueryInto(v.Value, view)
 	switch {
 	case plan == nil || len(a.diags.List) > before:
 		return nil
+	case a.stream == nil && !isJob:
+		if !a.checkNewName(v.Name) {
+			return nil
+		}
+		return a.bindCreateSnapshotView(v)
 	case a.stream == nil:
-		a.errorf(v.Value, "add FOLLOW after each source whose changes should update the view, "+
-			"or use CREATE TABLE … AS to store the current result",
-			"a materialized view must follow at least one source")
+		a.errorf(v.Value, "", "the materialized view of a job must follow at least one source")
+		return nil
+	case !isJob && !a.checkJobsAvailable(v, "materialized views with FOLLOW"):
 		return nil
 	case plan.Target != nil:
 		a.errorf(v.Value, "remove INTO, or use TEE INTO", "a materialized view cannot end with INTO")
@@ -88,7 +117,7 @@ func (a *Analyzer) bindCreateMaterializedView(v *ast.CreateView) Statement {
 	if !ok {
 		return nil
 	}
-	return &CreateJob{Name: v.Name.Text, Text: text, Stream: a.stream}
+	return &CreateJob{Name: ViewJobName(view.Path), Text: text, Stream: a.stream}
 }
 
 // bindMaterializedView binds a reference to a materialized view.
@@ -121,30 +150,29 @@ func (a *Analyzer) bindMaterializedView(s *ast.Source, at ast.Node, file string)
 }
 
 func (a *Analyzer) bindDropMaterializedView(b *ast.Control) Statement {
-	if !a.checkJobsAvailable(b, "materialized views") {
-		return nil
-	}
 	// Name the view's file explicitly. Otherwise a table file with the same name would make the
 	// name ambiguous, and the view could not be dropped.
-	file, ok := b.Name.Text+MaterializedViewExtension, true
-	if !a.isMaterializedView(file) {
+	file, ok := MaterializedViewPath(b.Name), true
+	if a.hasChangedTables || !a.isMaterializedView(file) {
 		file, ok = a.storedTable(b.Name)
 	}
 	switch a.hasDropped = true; {
 	case !ok:
 		return nil
 	case file == "":
-		file = b.Name.Text + MaterializedViewExtension
-	case !strings.HasSuffix(file, MaterializedViewExtension):
+		file = MaterializedViewPath(b.Name)
+	case !IsMaterializedViewFile(file):
 		a.errorf(b.Name, "use DROP TABLE or DROP VIEW", "%q is not a materialized view", b.Name.Text)
+		return nil
+	case strings.HasSuffix(file, SnapshotViewExtension):
+		return &DropTable{Name: b.Name.Text, Path: file}
+	case !a.checkJobsAvailable(b, "materialized views with FOLLOW"):
 		return nil
 	}
 	if b.Cascade {
 		a.warn("CASCADE has no effect: views that read " + b.Name.Text + " are not dropped")
 	}
-	return &DropMaterializedView{
-		Name: strings.TrimSuffix(file, MaterializedViewExtension), Path: file, IfExists: b.IfExists,
-	}
+	return &DropMaterializedView{Name: ViewJobName(file), Path: file, IfExists: b.IfExists}
 }
 
 func (a *Analyzer) isMaterializedView(file string) bool {

@@ -1,30 +1,41 @@
 package analyze
 
 import (
-	"errors"
-	"io/fs"
 	"path"
 	"strings"
 
-	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/formats"
 	"github.com/rainsql/rainsql/connect/registry"
-	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
-	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// tableOfName resolves a table name to a file or directory. ok is false after an error.
+// tableOfName resolves a table name to a file or directory. A temporary table hides a table of the
+// same name in the public schema. ok is false after an error, or if the statement is deferred.
 func (a *Analyzer) tableOfName(n *ast.Name) (file string, found, ok bool) {
+	if a.hasChangedTables {
+		a.defers = true
+		return "", false, false
+	}
+	if temp := a.visibleTempSchema(); n.Schema == nil && temp != "" {
+		if file, found, ok = a.tableInSchema(temp, n); found || !ok {
+			return file, found, ok
+		}
+	}
+	return a.tableInSchema(a.schemaOf(n), n)
+}
+
+// tableInSchema is like tableOfName, but searches only the given schema.
+func (a *Analyzer) tableInSchema(schema string, n *ast.Name) (file string, found, ok bool) {
+	stem := SchemaDirectory(schema) + n.Text
 	for p := range a.written {
-		if registry.Lookup(p).Managed && strings.EqualFold(strings.TrimSuffix(p, path.Ext(p)), n.Text) {
+		if registry.Lookup(p).Managed && strings.EqualFold(strings.TrimSuffix(p, path.Ext(p)), stem) {
 			return p, true, true
 		}
 	}
-	paths, err := a.catalog.TablesOfName(a.ctx, n.Text)
+	paths, err := a.catalog.TablesOfName(a.ctx, stem)
 	if err == nil && len(paths) == 0 && !n.Quoted {
-		paths, err = a.catalog.TablesOfNameInAnyCase(a.ctx, n.Text)
+		paths, err = a.catalog.TablesOfNameInAnyCase(a.ctx, stem)
 	}
 	switch {
 	case err != nil:
@@ -41,76 +52,31 @@ func (a *Analyzer) tableOfName(n *ast.Name) (file string, found, ok bool) {
 	return paths[0], true, true
 }
 
-// bindInsert binds INSERT, which appends the rows of t to a table. Columns are matched by position
-// with the INSERT column list, or with the table's columns if there is no list, and are cast to the
-// table's types.
-func (a *Analyzer) bindInsert(t *boundTable, v *ast.Insert) {
-	file := ""
-	if v.Path != nil {
-		p, ok := a.bindPath(v.Path)
-		if !ok {
-			return
-		}
-		file = p
-	} else {
-		p, found, ok := a.tableOfName(v.Table)
-		switch {
-		case !ok:
-			return
-		case !found:
-			a.report(errkind.NotFound, v.Table, "CREATE TABLE "+v.Table.Text+" AS SELECT … creates it",
-				"table %q does not exist", v.Table.Text)
-			return
-		}
-		file = p
+// existingTable is like tableOfName, but reports an error if the table does not exist.
+func (a *Analyzer) existingTable(n *ast.Name) (file string, ok bool) {
+	file, found, ok := a.tableOfName(n)
+	if ok && !found {
+		a.report(errkind.NotFound, n, "", "table %q does not exist", qualifiedText(n))
 	}
-	if strings.HasSuffix(file, ViewEnding) || strings.HasSuffix(file, MaterializedViewExtension) {
-		a.errorf(v, "insert into one of its underlying tables", "cannot insert into a view")
-		return
+	return file, found
+}
+
+// qualifiedText returns a table name with its schema, for messages.
+func qualifiedText(n *ast.Name) string {
+	if n.Schema == nil {
+		return n.Text
 	}
-	if a.isWritten(file) {
-		a.defers = true
-		return
+	return n.Schema.Text + "." + n.Text
+}
+
+// sourceTableName returns the name of the table that a source refers to.
+func sourceTableName(s *ast.Source) *ast.Name {
+	if s.Schema == nil {
+		return s.Name
 	}
-	if connect.HasPattern(file) {
-		dir, _, _ := strings.Cut(file, "/*")
-		a.errorf(v, "end the query with INTO '"+dir+"/NAME"+path.Ext(file)+"'",
-			"cannot insert into a table that is a directory of files")
-		return
-	}
-	there, err := a.catalog.Table(a.ctx, file, connect.Options{})
-	isNew := errors.Is(err, fs.ErrNotExist)
-	switch {
-	case err != nil && !isNew && !errors.Is(err, connect.ErrEmpty):
-		a.reportFileError(v, err)
-		return
-	case err == nil && !t.scope.poison && !a.fitTable(t, v, there):
-		return
-	}
-	if isNew {
-		a.warnIfHidingLocalFile(file, connect.Options{})
-	}
-	text := func(s string) *ast.StringLit { return &ast.StringLit{Span: v.Span, Value: s} }
-	how := "append"
-	// Rewrite the file, putting its existing rows before the new ones.
-	if format := formatOf(file); matchesColumnsByName(format) && format != "jsonl" {
-		how = "replace"
-		if !isNew {
-			rows := *t
-			*t = *a.bindFiles(&ast.Source{Span: v.Span}, v, file, connect.Options{})
-			a.newSetOp(t, &rows, logical.UnionAll, "INSERT", v)
-		}
-	}
-	mode := &ast.Option{Span: v.Span, Name: &ast.Name{Span: v.Span, Text: "mode"}, Value: text(how)}
-	a.bindInto(t, &ast.Into{
-		Span: v.Span, Sink: &ast.Sink{
-			Span: v.Span, Path: &ast.Text{Span: v.Span, Value: text(file)},
-			Options: &ast.Options{Span: v.Span, List: []*ast.Option{mode}},
-		},
-	})
-	if t.target != nil {
-		t.target.KeepsRows = true
-	}
+	name := *s.Name
+	name.Text, name.Schema = name.Text[len(s.Schema.Text)+1:], s.Schema
+	return &name
 }
 
 // formatOf returns the format indicated by a file's name, without any compression suffix.
@@ -120,55 +86,12 @@ func formatOf(file string) string {
 	return format
 }
 
-// fitTable projects the rows of t to the columns and types of the target table. Columns that the
-// INSERT does not list are NULL.
-func (a *Analyzer) fitTable(t *boundTable, v *ast.Insert, there *Table) bool {
-	given := t.scope.visible()
-	wanted := len(there.Schema)
-	if len(v.Columns) > 0 {
-		wanted = len(v.Columns)
-	}
-	if len(given) != wanted {
-		a.errorf(v, "", "INSERT expects %d columns, but the query returns %d", wanted, len(given))
-		return false
-	}
-	source := map[string]scopeEntry{}
-	for i, e := range given {
-		name := ""
-		if len(v.Columns) == 0 {
-			name = there.Schema[i].Name
-		} else {
-			name = v.Columns[i].Text
-		}
-		source[strings.ToLower(name)] = e
-		if at, ok, _ := there.Schema.Index(name); ok {
-			a.Typed.askInserted(i, there.Schema[at].Type)
-		}
-	}
-	out := &scope{}
-	var items []logical.Item
-	for _, f := range there.Schema {
-		var x expr.Expr = expr.Null(f.Type)
-		if e, ok := source[strings.ToLower(f.Name)]; ok {
-			delete(source, strings.ToLower(f.Name))
-			cast, err := expr.NewAssignment(e.col.Ref(), f.Type)
-			if err != nil {
-				a.errorf(v, "", "column %q: %s", f.Name, err)
-				return false
-			}
-			if x = cast; e.col.Type.Equal(f.Type) {
-				x = e.col.Ref()
-			}
-		}
-		e, item, _ := a.columnFor(f.Name, x)
-		items, out.entries = append(items, item), append(out.entries, e)
-	}
-	for _, n := range v.Columns {
-		if _, unknown := source[strings.ToLower(n.Text)]; unknown {
-			a.report(errkind.UndefinedColumn, n, "", "column %q does not exist in the target table", n.Text)
-			return false
-		}
-	}
-	t.node, t.scope = newProject(t.node, items), out
-	return true
+// isViewFile reports whether a file is a view or any kind of materialized view.
+func isViewFile(file string) bool {
+	return strings.HasSuffix(file, ViewEnding) || IsMaterializedViewFile(file)
+}
+
+// IsMaterializedViewFile reports whether a file is a materialized view of either kind.
+func IsMaterializedViewFile(file string) bool {
+	return strings.HasSuffix(file, MaterializedViewExtension) || strings.HasSuffix(file, SnapshotViewExtension)
 }

@@ -17,7 +17,7 @@ import (
 // bindCatalogTable binds a PostgreSQL catalog table, such as pg_catalog.pg_class or
 // information_schema.tables.
 func (a *Analyzer) bindCatalogTable(s *ast.Source, full string) (*boundTable, bool) {
-	if len(a.written) > 0 { // the table may list files that earlier statements write
+	if len(a.written) > 0 || a.hasDropped || a.hasChangedTables { // the table may list files that earlier statements write
 		a.defers = true
 		return unknownTable(), true
 	}
@@ -33,19 +33,8 @@ func (a *Analyzer) bindCatalogTable(s *ast.Source, full string) (*boundTable, bo
 	return a.newListing(full, short, found), true
 }
 
-// catalogSchemas lists the schemas that can qualify a name. They all share one namespace.
+// catalogSchemas lists the schemas that can qualify a function. They all share one namespace.
 var catalogSchemas = map[string]bool{"pg_catalog": true, "information_schema": true, "public": true}
-
-// publicTable returns the unqualified table name if s is qualified with "public", the schema of all
-// user tables. Otherwise it returns nil.
-func publicTable(s *ast.Source) *ast.Name {
-	if s.Schema == nil || !strings.EqualFold(s.Schema.Text, "public") {
-		return nil
-	}
-	name := *s.Name
-	name.Text = name.Text[len("public."):]
-	return &name
-}
 
 // catalogLookups describes the lookups by OID. Each entry holds a catalog table, its OID column and
 // the column to return.

@@ -176,7 +176,8 @@ func (a *Analyzer) warnIfHidingLocalFile(p string, o connect.Options) {
 // readsWrittenFiles reports whether a path can match a file that an earlier statement writes or
 // drops.
 func (a *Analyzer) readsWrittenFiles(p string) bool {
-	return a.isWritten(p) || connect.HasPattern(p) && len(a.written) > 0 || a.hasDropped && registry.Lookup(p).Managed
+	return a.isWritten(p) || connect.HasPattern(p) && len(a.written) > 0 ||
+		(a.hasDropped || a.hasChangedTables) && registry.Lookup(p).Managed
 }
 
 // bindStdin binds standard input, or the LET named stdin if there is one.
@@ -290,49 +291,54 @@ func (a *Analyzer) bindNamedSource(s *ast.Source) *boundTable {
 		a.errorf(s.Options, "move the options into the LET, after the path",
 			"options can only follow a path, not a name")
 	}
+	name := sourceTableName(s)
 	l := a.env.lets.get(s.Name.Text)
-	if l == nil {
-		if s.Schema != nil {
-			if strings.EqualFold(s.Schema.Text, "system") {
-				return a.bindSystemTable(s)
-			}
-			if name := publicTable(s); name != nil {
-				bare := *s
-				bare.Schema, bare.Name = nil, name
-				return a.bindNamedSource(&bare)
-			}
-			if t, ok := a.bindCatalogTable(s, strings.ToLower(s.Name.Text)); ok {
-				return t
-			}
-			a.report(errkind.NotFound, s.Name, fileHint(s.Name.Text), "source %q does not exist", s.Name.Text)
-			a.markNeedsQuotes()
-			return unknownTable()
-		}
-		path, found, ok := a.tableOfName(s.Name)
-		switch {
-		case !ok:
-			return unknownTable()
-		case !found:
-			if strings.HasPrefix(strings.ToLower(s.Name.Text), "pg_") {
-				if t, ok := a.bindCatalogTable(s, "pg_catalog."+strings.ToLower(s.Name.Text)); ok {
-					return t
-				}
-			}
-			a.reportUnknownName(s.Name, "source")
-			return unknownTable()
-		}
-		if strings.HasSuffix(path, ViewEnding) {
-			return a.bindView(s.Name, path)
-		}
-		if strings.HasSuffix(path, MaterializedViewExtension) {
-			return a.bindMaterializedView(s, s.Name, path)
-		}
-		return a.bindFiles(s, s.Name, path, connect.Options{})
+	if l == nil && s.Schema != nil && a.schemaOf(name) == PublicSchema {
+		l = a.env.lets.get(name.Text)
 	}
-	if l.broken {
+	switch {
+	case l != nil && l.broken:
 		return unknownTable()
+	case l != nil:
+		return a.letTable(*l)
+	case s.Schema != nil && strings.EqualFold(s.Schema.Text, "system"):
+		return a.bindSystemTable(s)
+	case s.Schema != nil && isSystemSchema(s.Schema.Text):
+		if t, ok := a.bindCatalogTable(s, strings.ToLower(s.Name.Text)); ok {
+			return t
+		}
 	}
-	return a.letTable(*l)
+	return a.bindTable(s, name)
+}
+
+// bindTable binds a source that is a table or view with the given name.
+func (a *Analyzer) bindTable(s *ast.Source, name *ast.Name) *boundTable {
+	path, found, ok := a.tableOfName(name)
+	switch {
+	case !ok:
+		return unknownTable()
+	case strings.HasSuffix(path, ViewEnding):
+		return a.bindView(name, path)
+	case strings.HasSuffix(path, MaterializedViewExtension):
+		return a.bindMaterializedView(s, name, path)
+	case found:
+		return a.bindFiles(s, name, path, connect.Options{})
+	case a.schemaOf(name) != PublicSchema:
+		hint := fileHint(qualifiedText(name))
+		if exists, _ := a.hasSchema(name, a.schemaOf(name)); exists {
+			hint = ""
+		}
+		if a.report(errkind.NotFound, name, hint, "source %q does not exist", qualifiedText(name)); hint != "" {
+			a.markNeedsQuotes()
+		}
+		return unknownTable()
+	case s.Name != nil && strings.HasPrefix(strings.ToLower(name.Text), "pg_"):
+		if t, ok := a.bindCatalogTable(s, "pg_catalog."+strings.ToLower(name.Text)); ok {
+			return t
+		}
+	}
+	a.reportUnknownName(name, "source")
+	return unknownTable()
 }
 
 // reportUnknownName reports an error for a source or view that does not exist.

@@ -23,6 +23,7 @@ func (a *Analyzer) bindStatement(body ast.Body) Statement {
 				return a.bindCreateTable(b, into)
 			}
 			if _, ok := b.Verbs[n-1].(*ast.Insert); ok {
+				b = a.flagDefaults(b)
 				a.Typed.findInserted(b)
 			}
 		}
@@ -52,6 +53,12 @@ func (a *Analyzer) bindStatement(body ast.Body) Statement {
 		return a.bindCreateFunction(b)
 	case *ast.CreateIndex:
 		return a.bindCreateIndex(b)
+	case *ast.Modify:
+		return a.bindModify(b)
+	case *ast.Alter:
+		return a.bindAlter(b)
+	case *ast.Refresh:
+		return a.bindRefresh(b)
 	case *ast.CreateSchema:
 		return a.bindCreateSchema(b)
 	case *ast.CreateSource:
@@ -72,7 +79,15 @@ func (a *Analyzer) bindStatement(body ast.Body) Statement {
 
 func (a *Analyzer) bindQueryStatement(p *ast.Pipeline) Statement {
 	if plan := a.bindQuery(p); plan != nil {
-		return &Query{Plan: plan, Stream: a.stream}
+		return &Query{Plan: plan, Stream: a.stream, Change: a.change}
+	}
+	return nil
+}
+
+// queryOf returns the statement that computes a bounded relation, or nil if it has an error.
+func (a *Analyzer) queryOf(at ast.Node, t *boundTable) Statement {
+	if plan := a.sinkOf(at, t); plan != nil {
+		return &Query{Plan: plan, Change: a.change}
 	}
 	return nil
 }
@@ -106,13 +121,12 @@ func (a *Analyzer) noteWrittenFiles(body ast.Body, meaning Statement) {
 			a.written[registry.Identity(t.Path)] = true
 		}
 	}
-	if v, ok := body.(*ast.CreateView); ok && v.Materialized {
-		a.written[v.Name.Text+MaterializedViewExtension] = true
-	} else if v, ok := meaning.(*CreateView); ok {
+	if v, ok := meaning.(*CreateView); ok {
 		a.written[v.Path] = true
-	} else if v, ok := body.(*ast.CreateView); ok && a.defers {
-		a.written[v.Name.Text+ViewEnding] = true
+	} else if v, ok := body.(*ast.CreateView); ok && a.defers && !v.Materialized {
+		a.written[SchemaDirectory(a.schemaOf(v.Name))+v.Name.Text+ViewEnding] = true
 	}
+	a.hasChangedTables = a.hasChangedTables || changesTableNames(body) || a.defers && changesRows(body)
 	pipe, ok := body.(*ast.Pipeline)
 	if !ok {
 		return
@@ -120,11 +134,51 @@ func (a *Analyzer) noteWrittenFiles(body ast.Body, meaning Statement) {
 	for _, v := range pipe.Verbs {
 		switch v := v.(type) {
 		case *ast.Into:
+			if changesTableNames(body) {
+				continue // the path in the syntax tree ignores the schema
+			}
 			a.written[registry.Identity(a.pathText(v.Sink.Path))] = true
 		case *ast.Tee:
 			a.written[registry.Identity(a.pathText(v.Sink.Path))] = true
 		}
 	}
+}
+
+// changesTableNames reports whether a statement can change which file a name refers to, in a way
+// that the set of written files does not capture.
+func changesTableNames(body ast.Body) bool {
+	switch b := body.(type) {
+	case *ast.Alter, *ast.CreateSchema:
+		return true
+	case *ast.CreateView:
+		return b.Materialized
+	case *ast.Control:
+		return b.Object == "SCHEMA"
+	case *ast.Pipeline:
+		into, ok := lastVerb(b).(*ast.Into)
+		return ok && into.Table != nil && (into.Table.Temporary || into.Table.Name.Schema != nil &&
+			!strings.EqualFold(into.Table.Name.Schema.Text, PublicSchema))
+	}
+	return false
+}
+
+// changesRows reports whether a statement writes a table that is known only once it is bound.
+func changesRows(body ast.Body) bool {
+	switch b := body.(type) {
+	case *ast.Modify, *ast.Refresh, *ast.CreateIndex:
+		return true
+	case *ast.Pipeline:
+		_, ok := lastVerb(b).(*ast.Insert)
+		return ok
+	}
+	return false
+}
+
+func lastVerb(p *ast.Pipeline) ast.Verb {
+	if len(p.Verbs) == 0 {
+		return nil
+	}
+	return p.Verbs[len(p.Verbs)-1]
 }
 
 // An Output is a file that a plan writes, together with its schema.
@@ -170,8 +224,18 @@ func (a *Analyzer) bindQuery(p *ast.Pipeline) *logical.Sink { return a.bindQuery
 // bindQueryInto is like bindQuery for a query that maintains the given view, which may be nil.
 func (a *Analyzer) bindQueryInto(p *ast.Pipeline, view *View) *logical.Sink {
 	before := len(a.diags.List)
-	t := a.bindPipeline(p)
-	if t == nil || t.scope.poison {
+	sink := a.sinkOf(p, a.bindPipeline(p))
+	if sink != nil && a.stream != nil {
+		if a.stream.View = view; len(a.diags.List) > before || a.defers || !a.planStream(p, sink) {
+			return nil
+		}
+	}
+	return sink
+}
+
+// sinkOf returns the plan that delivers the rows of t, or nil after an error.
+func (a *Analyzer) sinkOf(at ast.Node, t *boundTable) *logical.Sink {
+	if t.scope.poison {
 		return nil
 	}
 	for _, scan := range t.scope.all {
@@ -185,13 +249,8 @@ func (a *Analyzer) bindQueryInto(p *ast.Pipeline, view *View) *logical.Sink {
 	sink.Cols, sink.Names = t.scope.columns()
 	a.Typed.noteTypes(sink)
 	if twice := fileWrittenTwice(sink); twice != "" {
-		a.errorf(p, "use a different name for one of the outputs", "the query writes '%s' twice", twice)
+		a.errorf(at, "use a different name for one of the outputs", "the query writes '%s' twice", twice)
 		return nil
-	}
-	if a.stream != nil {
-		if a.stream.View = view; len(a.diags.List) > before || a.defers || !a.planStream(p, sink) {
-			return nil
-		}
 	}
 	return sink
 }
@@ -321,7 +380,9 @@ func (a *Analyzer) bindShow(b *ast.Show) Statement {
 
 // bindShowTables binds SHOW TABLES as a query on the information schema.
 func (a *Analyzer) bindShowTables() Statement {
-	const query = `(SELECT table_name AS name FROM information_schema.tables WHERE table_schema = 'public' ORDER BY 1)`
+	const query = `(SELECT if(table_schema = 'public' OR table_type = 'LOCAL TEMPORARY', '', table_schema || '.') ||
+		table_name AS name FROM information_schema.tables
+		WHERE table_schema NOT IN ('pg_catalog', 'information_schema') ORDER BY 1)`
 	return a.bindQueryStatement(parseBuiltinBody(query).(*ast.Subquery).Sub)
 }
 

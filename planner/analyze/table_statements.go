@@ -19,11 +19,20 @@ type Skipped struct{ Notice string }
 // earlier statements in the script could change the result, it defers the statement. ok is false in
 // that case and after an error.
 func (a *Analyzer) storedTable(n *ast.Name) (file string, ok bool) {
-	if len(a.written) > 0 || a.hasDropped {
+	return a.findStored(func() (string, bool, bool) { return a.tableOfName(n) })
+}
+
+// storedInSchema is like storedTable, but searches only the given schema.
+func (a *Analyzer) storedInSchema(schema string, n *ast.Name) (file string, ok bool) {
+	return a.findStored(func() (string, bool, bool) { return a.tableInSchema(schema, n) })
+}
+
+func (a *Analyzer) findStored(find func() (file string, found, ok bool)) (file string, ok bool) {
+	if len(a.written) > 0 || a.hasDropped || a.hasChangedTables {
 		a.defers = true
 		return "", false
 	}
-	file, found, ok := a.tableOfName(n)
+	file, found, ok := find()
 	if !found || !registry.Lookup(file).Managed {
 		return "", ok
 	}
@@ -32,77 +41,104 @@ func (a *Analyzer) storedTable(n *ast.Name) (file string, ok bool) {
 
 // bindCreateTable binds the pipeline of CREATE TABLE.
 func (a *Analyzer) bindCreateTable(p *ast.Pipeline, into *ast.Into) Statement {
-	if into.Table.IfNotExists {
-		file, ok := a.storedTable(into.Table.Name)
-		if !ok {
-			return nil
-		}
-		if file != "" {
-			return &Skipped{Notice: "table " + into.Table.Name.Text + " already exists, skipping"}
-		}
-	}
-	if into.Table.HasConstraints {
-		a.warn("warning: NOT NULL, UNIQUE and PRIMARY KEY are not enforced on table " + into.Table.Name.Text)
-	}
-	if file := a.existingSpelling(into.Table.Name, ".parquet"); file != a.pathText(into.Sink.Path) {
-		sink, renamed := *into.Sink, *p
-		sink.Path = &ast.Text{Span: sink.Span, Value: &ast.StringLit{Span: sink.Span, Value: file}}
-		last := len(p.Verbs) - 1
-		renamed.Verbs = append(p.Verbs[:last:last], &ast.Into{Span: into.Span, Sink: &sink})
-		p = &renamed
-	}
-	return a.bindQueryStatement(p)
-}
-
-// bindCreateIndex checks the table and the keys of CREATE INDEX. Tools send the statement along
-// with CREATE TABLE, but tables have no indexes.
-func (a *Analyzer) bindCreateIndex(b *ast.CreateIndex) Statement {
-	before := len(a.diags.List)
-	t := a.bindNamedSource(&ast.Source{Span: b.Table.Span, Name: b.Table})
-	for _, k := range b.Keys {
-		a.bind(t, k.Expr, "CREATE INDEX")
-	}
-	if len(a.diags.List) > before {
+	s := into.Table
+	schema, ok := a.schemaOfNewTable(s)
+	if !ok {
 		return nil
 	}
-	return &Skipped{Notice: "CREATE INDEX has no effect, because tables have no indexes"}
+	if s.IfNotExists {
+		if file, ok := a.storedInSchema(schema, s.Name); !ok {
+			return nil
+		} else if file != "" {
+			return &Skipped{Notice: "table " + s.Name.Text + " already exists, skipping"}
+		}
+	}
+	before, mode := len(a.diags.List), "error"
+	if s.Replace {
+		mode = "replace"
+	}
+	c := &changedTable{at: s.Name.Span, name: s.Name.Text, file: a.existingSpelling(schema, s.Name, ".parquet")}
+	write := &ast.Into{Span: into.Span, Sink: fileSink(into.Span, c.file, mode)}
+	if s.Columns == nil {
+		query, last := *p, len(p.Verbs)-1
+		query.Verbs = append(p.Verbs[:last:last], write)
+		return a.bindQueryStatement(&query)
+	}
+	if a.defineTable(c, s); len(a.diags.List) > before {
+		return nil
+	}
+	t := c.placeholderRows(a)
+	if a.bindInto(t, write); t.target == nil {
+		return nil
+	}
+	if t.target.Options.TableDefinition = c.def.Encode(); a.HasEarlierServers && c.def.Encode() != "" {
+		t.target.Options.TableDefinition = ""
+		a.warn("warning: table " + c.name + " has no constraints or defaults, because some servers are too old for them")
+	}
+	return a.queryOf(p, t)
 }
 
-// bindCreateSchema accepts CREATE SCHEMA only for the schema that already exists.
-func (a *Analyzer) bindCreateSchema(b *ast.CreateSchema) Statement {
+// schemaOfNewTable returns the schema in which CREATE TABLE creates its table. ok is false after an
+// error, or if the statement is deferred.
+func (a *Analyzer) schemaOfNewTable(s *ast.CreateTable) (schema string, ok bool) {
+	catalog, supported := a.catalog.(SchemaCatalog)
+	inTemp := s.Name.Schema != nil && schemaText(s.Name.Schema) == "pg_temp"
 	switch {
-	case !strings.EqualFold(b.Name.Text, "public"):
-		a.report(errkind.Unsupported, b.Name, "all tables are in the schema public", "cannot create schemas")
-	case !b.IfNotExists:
-		a.report(errkind.AlreadyExists, b.Name, "", "schema %q already exists", b.Name.Text)
+	case !s.Temporary && !inTemp:
+		schema = a.schemaOf(s.Name)
+		return schema, a.requireSchema(s.Name, schema)
+	case s.Name.Schema != nil && !inTemp:
+		a.errorf(s.Name, "remove the schema", "a temporary table cannot be created in a schema")
+	case !supported:
+		a.reportUnsupported(s.Name, "a temporary table")
 	default:
-		return &Skipped{Notice: "schema public already exists, skipping"}
+		return catalog.TempSchema(true), a.checkNewName(s.Name)
 	}
-	return nil
+	return "", false
+}
+
+// defineTable adds the columns and constraints of CREATE TABLE to c.
+func (a *Analyzer) defineTable(c *changedTable, s *ast.CreateTable) {
+	ok := true
+	for _, column := range s.Columns {
+		ok = a.addColumn(c, column) && ok
+	}
+	if !ok {
+		return
+	}
+	for _, column := range s.Columns {
+		for _, k := range column.Constraints {
+			a.addConstraint(c, k, column.Name)
+		}
+	}
+	for _, k := range s.Constraints {
+		a.addConstraint(c, k, nil)
+	}
 }
 
 // existingSpelling returns the file that CREATE should write for n. If the store already has the
 // name in a different letter case, it returns the existing file. Creating a second file would
 // shadow the first for some queries but not others.
-func (a *Analyzer) existingSpelling(n *ast.Name, extension string) string {
-	wanted := n.Text + extension
+func (a *Analyzer) existingSpelling(schema string, n *ast.Name, extension string) string {
+	stem := SchemaDirectory(schema) + n.Text
+	wanted := stem + extension
 	if n.Quoted && a.hasDropped || a.written[wanted] {
 		return wanted
 	}
-	if a.hasDropped {
+	if a.hasDropped || a.hasChangedTables {
 		a.defers = true
 		return wanted
 	}
-	paths, err := a.catalog.TablesOfName(a.ctx, n.Text)
+	paths, err := a.catalog.TablesOfName(a.ctx, stem)
 	// look up the name as tableOfName does, so that queries find what CREATE wrote
 	if err == nil && len(paths) == 0 && !n.Quoted {
-		paths, err = a.catalog.TablesOfNameInAnyCase(a.ctx, n.Text)
+		paths, err = a.catalog.TablesOfNameInAnyCase(a.ctx, stem)
 	}
 	if err != nil {
 		a.reportFileError(n, err)
 	}
 	for _, p := range paths {
-		if strings.HasSuffix(p, MaterializedViewExtension) {
+		if IsMaterializedViewFile(p) {
 			a.report(errkind.AlreadyExists, n, "use DROP MATERIALIZED VIEW first, or choose another name",
 				"%q already exists as a materialized view", n.Text)
 		}
@@ -128,26 +164,33 @@ func (a *Analyzer) existingSpelling(n *ast.Name, extension string) string {
 // bindControl binds DROP, PAUSE and RESUME.
 func (a *Analyzer) bindControl(b *ast.Control) Statement {
 	isDrop := b.Action == "DROP"
-	switch n := len(b.Qualifiers); {
-	case n > 2 || n > 0 && !strings.EqualFold(b.Qualifiers[n-1].Text, "public"):
-		a.report(errkind.NotFound, b.Qualifiers[n-1], "all tables are in the schema public",
-			"schema %q does not exist", b.Qualifiers[n-1].Text)
+	if n := len(b.Qualifiers); n > 0 {
+		qualified, name := *b, *b.Name
+		name.Schema, qualified.Name = b.Qualifiers[n-1], &name
+		b = &qualified
+	}
+	isRelation := b.Object == "TABLE" || b.Object == "VIEW"
+	switch {
+	case len(b.Qualifiers) > 2 || !isRelation && a.schemaOf(b.Name) != PublicSchema:
+		a.report(errkind.NotFound, b.Name, "", "%s %q does not exist", strings.ToLower(b.Object), qualifiedText(b.Name))
 	case b.Materialized && isDrop && !b.Drain:
 		return a.bindDropMaterializedView(b)
 	case b.IfExists && (!isDrop || b.Object == "JOB"):
 		a.reportUnsupported(b, b.Action+" "+b.Object+" IF EXISTS")
-	case b.Cascade && b.Object != "TABLE" && b.Object != "VIEW":
-		a.errorf(b, "remove CASCADE", "CASCADE only applies to tables and views")
+	case b.Cascade && !isRelation && b.Object != "SCHEMA":
+		a.errorf(b, "remove CASCADE", "CASCADE only applies to schemas, tables and views")
 	case b.Object == "JOB":
 		if m := a.bindControlJob(b); m != nil {
 			return m
 		}
 	case b.Drain:
 		a.errorf(b, "remove DRAIN", "DRAIN only applies to jobs")
-	case isDrop && b.Object == "VIEW" && a.env.lets.get(b.Name.Text) != nil:
+	case isDrop && b.Object == "SCHEMA":
+		return a.bindDropSchema(b)
+	case isDrop && b.Object == "VIEW" && a.schemaOf(b.Name) == PublicSchema && a.env.lets.get(b.Name.Text) != nil:
 		a.env.lets = a.env.lets.without(b.Name.Text)
 		return &Let{Name: b.Name.Text}
-	case isDrop && (b.Object == "TABLE" || b.Object == "VIEW"):
+	case isDrop && isRelation:
 		m := a.bindDropStored(b)
 		a.hasDropped = true
 		return m
@@ -179,12 +222,12 @@ func (a *Analyzer) bindDropStored(b *ast.Control) Statement {
 	file, found, ok := a.tableOfName(n)
 	switch isView := strings.HasSuffix(file, ViewEnding); {
 	case !ok:
-	case strings.HasSuffix(file, MaterializedViewExtension):
+	case IsMaterializedViewFile(file):
 		a.errorf(n, "write DROP MATERIALIZED VIEW "+n.Text, "%q is a materialized view", n.Text)
 	case b.Object == "VIEW" && !isView:
 		a.reportUnknownName(n, "view")
 	case !found:
-		a.report(errkind.NotFound, n, "", "table %q does not exist", n.Text)
+		a.report(errkind.NotFound, n, "", "table %q does not exist", qualifiedText(n))
 	case b.Object == "TABLE" && isView:
 		a.errorf(n, "write DROP VIEW "+n.Text, "%q is a view", n.Text)
 	case b.Object == "TABLE" && !registry.Lookup(file).Managed:

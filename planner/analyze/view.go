@@ -22,16 +22,31 @@ type CreateView struct {
 	Replace          bool
 }
 
-// bindCreateView checks the view's query in the environment in which it will later run. It can use
-// files and other views, but not the session's LETs, functions or parameters.
 func (a *Analyzer) bindCreateView(v *ast.CreateView) Statement {
+	schema := a.schemaOf(v.Name)
+	if !a.requireSchema(v.Name, schema) {
+		return nil
+	}
 	if v.IfNotExists {
-		if file, ok := a.storedTable(v.Name); !ok {
+		if file, ok := a.storedInSchema(schema, v.Name); !ok {
 			return nil
 		} else if file != "" {
 			return &Skipped{Notice: "view " + v.Name.Text + " already exists, skipping"}
 		}
 	}
+	text, ok := a.bindViewDefinition(v)
+	if !ok {
+		return nil
+	}
+	return &CreateView{
+		Name: v.Name.Text, Path: a.existingSpelling(schema, v.Name, ViewEnding), Replace: v.Replace, Text: text,
+	}
+}
+
+// bindViewDefinition checks a view's query in the environment in which it will later run, and
+// returns the text to store. The query can use files and other views, but not the session's LETs,
+// functions or parameters.
+func (a *Analyzer) bindViewDefinition(v *ast.CreateView) (text string, ok bool) {
 	env, params, before := *a.env, a.params, len(a.diags.List)
 	a.env.lets, a.env.macros, a.params = nil, nil, nil
 	a.viewDepth++
@@ -40,14 +55,12 @@ func (a *Analyzer) bindCreateView(v *ast.CreateView) Statement {
 	*a.env, a.params = env, params
 	if len(a.diags.List) > before ||
 		!a.requireBounded(t, v.Value, "a view", "use CREATE MATERIALIZED VIEW, or a temporary view") {
-		return nil
+		return "", false
 	}
-	start, end := v.Value.Extent()
-	text := strings.TrimSpace(a.src[start.Offset:end.Offset])
-	if a.env.dialect == postgresDialect {
+	if text = a.sourceText(v.Value); a.env.dialect == postgresDialect {
 		text = postgresViewHeader + text
 	}
-	return &CreateView{Name: v.Name.Text, Path: a.existingSpelling(v.Name, ViewEnding), Replace: v.Replace, Text: text}
+	return text, true
 }
 
 // bindView binds a reference to a view. A view is bound only once per statement, no matter how
@@ -57,13 +70,21 @@ func (a *Analyzer) bindView(n *ast.Name, file string) *boundTable {
 		a.defers = true
 		return unknownTable()
 	}
-	view, known := a.views[file]
-	if !known {
-		text, err := a.catalog.ReadView(a.ctx, file)
-		if err != nil {
+	var text string
+	if _, known := a.views[file]; !known {
+		var err error
+		if text, err = a.catalog.ReadView(a.ctx, file); err != nil {
 			a.reportFileError(n, err)
 			return unknownTable()
 		}
+	}
+	return a.bindViewText(n, file, text)
+}
+
+// bindViewText binds the query of the view in a file. It needs the text only the first time.
+func (a *Analyzer) bindViewText(n *ast.Name, file, text string) *boundTable {
+	view, known := a.views[file]
+	if !known {
 		script, err := a.parseView(file, text)
 		var pipe *ast.Pipeline
 		if err == nil && len(script.Statements) == 1 {

@@ -74,6 +74,7 @@ func (b *builder) buildOperator(n logical.Node) *stageOutput {
 		s := b.buildNode(n.Input)
 		return s.addOperator(&Assert{
 			Cond: b.bindColumns(s, n.Cond), Message: n.Message, Columns: b.positions(s, n.Cols), Names: n.Names,
+			Kind: n.Kind,
 		})
 	case *logical.Project:
 		return b.addProject(b.buildNode(n.Input), n)
@@ -150,6 +151,8 @@ type Assert struct {
 	Message string   `json:"message"`
 	Columns []int    `json:"columns"`
 	Names   []string `json:"names"`
+
+	Kind errkind.Kind `json:"kind,omitempty"` // see logical.Assert
 }
 
 func (s *Assert) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {

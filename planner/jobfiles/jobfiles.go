@@ -45,7 +45,7 @@ func InText(text string, params map[string]string) Files {
 			r.pipeline(b)
 		case *ast.CreateView:
 			r.pipeline(b.Value)
-			r.files.Writes = append(r.files.Writes, b.Name.Text+analyze.MaterializedViewExtension)
+			r.files.Writes = append(r.files.Writes, analyze.MaterializedViewPath(b.Name))
 		}
 	}
 	return r.files

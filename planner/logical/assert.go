@@ -1,6 +1,9 @@
 package logical
 
-import "github.com/rainsql/rainsql/expr"
+import (
+	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/internal/errkind"
+)
 
 // Assert fails the query if Cond is not true for some row. The error shows the columns Cols of the
 // failing rows, labeled with Names.
@@ -10,6 +13,9 @@ type Assert struct {
 	Message string
 	Cols    []Column
 	Names   []string
+	// Kind is set if the assertion enforces a constraint. The error then has this kind and does not
+	// mention ASSERT.
+	Kind errkind.Kind
 }
 
 // Columns implements Node.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect/arrowipc"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/planner/setting"
 	"github.com/rainsql/rainsql/server/flightsql/messages"
 )
@@ -155,7 +156,7 @@ func (s *server) setOptions(ctx context.Context, c caller, body []byte) ([]byte,
 	for _, o := range request.Options {
 		text, fault := textOf(o.Value), int32(0)
 		switch {
-		case o.Name == "catalog" && text != catalogName, o.Name == "schema" && text != schemaName:
+		case o.Name == "catalog" && text != catalogName, o.Name == "schema" && text != analyze.PublicSchema:
 			fault = messages.InvalidValue
 		case o.Name == "catalog", o.Name == "schema":
 		case !slices.ContainsFunc(setting.All(), func(s setting.Info) bool { return s.Name == o.Name }):

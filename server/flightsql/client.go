@@ -30,14 +30,23 @@ type clientSession struct {
 	state       engine.SessionState             // saved after each statement that returns no result, such as SET or LET
 	options     map[string]messages.OptionValue // set by SetSessionOptions
 	definitions []*op.Reservation               // memory reserved for the definitions in the session state
+
+	initial             engine.SessionState
+	dropTemporaryTables func()
 }
 
-func (c *client) sessionOf(who session.Caller) *clientSession {
+// sessionOf returns the session of the caller in ctx.
+func (c *client) sessionOf(ctx context.Context, access session.Access) *clientSession {
+	who := session.CallerOf(ctx)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s := c.sessions[who]
 	if s == nil {
-		s = &clientSession{options: map[string]messages.OptionValue{}}
+		state := engine.NewSessionState()
+		s = &clientSession{
+			state: state, options: map[string]messages.OptionValue{}, initial: state,
+			dropTemporaryTables: func() { session.DropTemporaryTables(ctx, access, state) },
+		}
 		c.sessions[who] = s
 		context.AfterFunc(c.connected, s.reset)
 	}
@@ -61,9 +70,10 @@ func (c caller) keepState(state engine.SessionState, definitions *op.Reservation
 
 // reset discards the session state and releases its memory.
 func (s *clientSession) reset() {
+	s.dropTemporaryTables()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.state, s.options = engine.SessionState{}, map[string]messages.OptionValue{}
+	s.state, s.options = s.initial, map[string]messages.OptionValue{}
 	for _, reserved := range s.definitions {
 		reserved.Release()
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/engine/pgcatalog"
+	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/server/flightsql/messages"
 	"github.com/rainsql/rainsql/server/session"
 )
@@ -28,9 +29,8 @@ func (s *server) ingest(
 	if err := cmd.decode(&q); err != nil {
 		return 0, err
 	}
-	if !isCatalog(q.Catalog) || !matches(q.Schema, schemaName) || q.Temporary || q.Table == "" {
-		return 0, invalid("the target must be a named, non-temporary table in schema %s of catalog %s",
-			schemaName, catalogName)
+	if !isCatalog(q.Catalog) || q.Table == "" {
+		return 0, invalid("the target must be a named table in catalog %s", catalogName)
 	}
 	ctx := stream.Context()
 	if err := session.RequireWriter(ctx); err != nil {
@@ -86,17 +86,25 @@ func beginInsert(ctx context.Context, session *engine.Session, q messages.Ingest
 	if err != nil {
 		return "", err
 	}
-	exists := slices.ContainsFunc(tables, func(t pgcatalog.UserTable) bool { return t.Name == q.Table })
-	name := quoteName(q.Table)
+	schema, create := analyze.PublicSchema, "TABLE "
+	if q.Temporary {
+		schema, create = "pg_temp", "TEMP TABLE "
+	} else if q.Schema != nil && *q.Schema != "" {
+		schema = *q.Schema
+	}
+	exists := slices.ContainsFunc(tables, func(t pgcatalog.UserTable) bool {
+		return t.Name == q.Table && (t.Schema == schema || t.Temporary && q.Temporary)
+	})
+	name := quoteName(schema) + "." + quoteName(q.Table)
 	switch {
 	case !exists && q.Definition.IfNotExist == messages.FailIfMissing:
 		return "", status.Errorf(codes.NotFound, "table %s does not exist", name)
 	case !exists:
-		return "CREATE TABLE " + name + " AS", nil
+		return "CREATE " + create + name + " AS", nil
 	case q.Definition.IfExists == messages.AppendToTable:
 		return "INSERT INTO " + name, nil
 	case q.Definition.IfExists == messages.ReplaceTable:
-		return "CREATE OR REPLACE TABLE " + name + " AS", nil
+		return "CREATE OR REPLACE " + create + name + " AS", nil
 	}
 	return "", status.Errorf(codes.AlreadyExists, "table %s already exists", name)
 }

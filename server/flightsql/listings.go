@@ -1,6 +1,7 @@
 package flightsql
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -18,11 +19,8 @@ import (
 	"github.com/rainsql/rainsql/server/flightsql/messages"
 )
 
-// These constants name the single catalog and schema that contain all tables.
-const (
-	catalogName = "rainsql"
-	schemaName  = "public"
-)
+// catalogName is the name of the single catalog, which contains all schemas.
+const catalogName = "rainsql"
 
 // Table types.
 const (
@@ -55,11 +53,14 @@ func (c command) listing() (listing, error) {
 		err := c.decode(&q)
 		return listing{
 			newSchema(column("catalog_name", text, optional), column("db_schema_name", text)),
-			func(_ context.Context, _ *engine.Session, b *array.RecordBuilder) error {
-				if isCatalog(q.Catalog) && matches(q.SchemaPattern, schemaName) {
-					appendTexts(b, catalogName, schemaName)
+			func(ctx context.Context, s *engine.Session, b *array.RecordBuilder) error {
+				schemas, err := s.Schemas(ctx)
+				for _, name := range schemas {
+					if isCatalog(q.Catalog) && matches(q.SchemaPattern, name) {
+						appendTexts(b, catalogName, name)
+					}
 				}
-				return nil
+				return err
 			},
 		}, err
 	case "CommandGetTableTypes":
@@ -116,23 +117,25 @@ func (c command) tables() (listing, error) {
 		fields = append(fields, column("table_schema", arrow.BinaryTypes.Binary))
 	}
 	return listing{newSchema(fields...), func(ctx context.Context, s *engine.Session, b *array.RecordBuilder) error {
-		if !isCatalog(q.Catalog) || !matches(q.SchemaPattern, schemaName) {
+		if !isCatalog(q.Catalog) {
 			return nil
 		}
 		found, err := s.UserTables(ctx, q.IncludeSchema)
 		if err != nil {
 			return err
 		}
-		slices.SortFunc(found, func(a, b pgcatalog.UserTable) int { return strings.Compare(a.Name, b.Name) })
+		slices.SortFunc(found, func(a, b pgcatalog.UserTable) int {
+			return cmp.Or(strings.Compare(a.Schema, b.Schema), strings.Compare(a.Name, b.Name))
+		})
 		for _, t := range found {
 			typ := tableType
 			if t.Definition != "" || t.Materialized {
 				typ = viewType
 			}
-			if !matches(q.NamePattern, t.Name) || !hasType(q.Types, typ) {
+			if !matches(q.SchemaPattern, t.Schema) || !matches(q.NamePattern, t.Name) || !hasType(q.Types, typ) {
 				continue
 			}
-			appendTexts(b, catalogName, schemaName, t.Name, typ)
+			appendTexts(b, catalogName, t.Schema, t.Name, typ)
 			if q.IncludeSchema {
 				b.Field(4).(*array.BinaryBuilder).Append(schemaBytes(arrowipc.PlainSchema(t.Columns)))
 			}

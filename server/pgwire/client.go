@@ -15,6 +15,7 @@ import (
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/server/session"
 )
 
 // client holds the state of one client's session. All of its methods except interrupt() are called
@@ -57,10 +58,11 @@ func (s *server) serve(ctx context.Context, conn net.Conn) {
 	c := &client{
 		connection: newConnection(ctx, conn), server: s, statements: map[string]*prepared{},
 		portals: map[string]*portal{}, actualColumns: map[string]types.Schema{},
-		tx: transaction{status: 'I'}, budget: s.access.Memory(),
+		tx: transaction{status: 'I'}, budget: s.access.Memory(), state: engine.NewSessionState(),
 	}
 	c.retained, c.definitions = c.budget.Reserve("prepared statement or cursor"), c.budget.Reserve("session")
 	defer c.releaseMemory()
+	defer c.dropTemporaryTables()
 	defer context.AfterFunc(ctx, func() { _ = c.SetReadDeadline(time.Unix(1, 0)) })() // interrupt a blocked read
 	defer c.closePortals(func(*portal) bool { return true })
 	err := c.messageLoop()
@@ -77,6 +79,8 @@ func (s *server) serve(ctx context.Context, conn net.Conn) {
 	c.send(known.response("FATAL"))
 	_ = c.flush() // the client may already have disconnected
 }
+
+func (c *client) dropTemporaryTables() { session.DropTemporaryTables(c.ctx, c.server.access, c.state) }
 
 // messageLoop performs startup and then handles messages. It returns nil if the client terminates
 // normally. A returned *sqlError is sent to the client as a fatal error.

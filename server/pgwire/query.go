@@ -79,27 +79,45 @@ func (c *client) kindOf(w *words, q *engineText) (kind, error) {
 	switch body := script.Statements[0].Body.(type) {
 	case *ast.Pipeline:
 		k.rows, k.pure, k.counted = true, true, true
+		inserts := false
 		for _, v := range body.Verbs {
-			switch v.(type) {
-			case *ast.Into, *ast.Insert:
+			switch v := v.(type) {
+			case *ast.Into:
 				k.rows, k.pure, k.writes = false, false, true
+				if v.Table != nil {
+					k.tag, k.counted = "CREATE TABLE", v.Table.Columns == nil
+				}
+			case *ast.Insert:
+				k.rows, k.pure, k.writes, inserts = len(v.Returning) > 0, false, true, true
 			case *ast.Tee:
 				k.pure, k.writes = false, true
 			}
 		}
 		switch {
-		case k.rows:
+		case w.is("COPY"), !k.counted:
+		case k.rows && !inserts, w.is("CREATE"): // SELECT is also PostgreSQL's tag for CREATE TABLE AS
 			k.tag = "SELECT"
-		case w.is("CREATE"):
-			k.tag = "SELECT" // PostgreSQL's tag for CREATE TABLE AS
-		case !w.is("COPY"):
+		default:
 			k.tag = "INSERT 0"
 		}
+	case *ast.Modify:
+		k.tag, k.counted, k.rows, k.writes = body.Verb, true, len(body.Returning) > 0, true
+		if body.Verb == "TRUNCATE" {
+			k.tag, k.counted = "TRUNCATE TABLE", false
+		}
+	case *ast.Alter:
+		k.tag, k.writes = "ALTER "+body.Object, true
+	case *ast.Refresh:
+		k.tag, k.writes = "REFRESH MATERIALIZED VIEW", true
+	case *ast.CreateIndex:
+		k.tag, k.writes = "CREATE INDEX", body.Unique
+	case *ast.CreateSchema:
+		k.writes = !strings.EqualFold(body.Name.Text, "public")
 	case *ast.Explain:
 		k.rows, k.pure = true, !body.Analyze
 	case *ast.Describe, *ast.Show, *ast.Summarize:
 		k.rows, k.pure = true, true
-	case *ast.Let, *ast.CreateFunction, *ast.Setting, *ast.CreateIndex, *ast.CreateSchema:
+	case *ast.Let, *ast.CreateFunction, *ast.Setting:
 		k.defines = true
 	default:
 		k.defines, k.writes = true, k.tag != "DROP FUNCTION"

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
@@ -40,6 +39,9 @@ func (c *client) sessionCommand(w *words) (func() (string, error), error) {
 			c.closePortal(name)
 			return err
 		}, func() { c.closePortals(func(p *portal) bool { return p.plan.cursor }) })
+	case w.accept("ANALYZE", "ANALYSE", "VACUUM"): // every write keeps a table's statistics current
+		tag := strings.Replace(strings.ToUpper(w.tokens[w.at-1].Value), "YSE", "YZE", 1)
+		return func() (string, error) { return tag, nil }, nil
 	case w.accept("LISTEN", "UNLISTEN", "NOTIFY"): // accepted but ignored; notifications are never sent
 		tag := strings.ToUpper(w.tokens[w.at-1].Value)
 		if !w.accept("*") {
@@ -226,6 +228,9 @@ func (c *client) resetAll(tag string) func() (string, error) {
 // discard executes DISCARD.
 func (c *client) discard(what string) (string, error) {
 	tag := "DISCARD " + strings.ToUpper(what)
+	if strings.HasPrefix(what, "temp") {
+		c.dropTemporaryTables()
+	}
 	if what != "all" {
 		return tag, nil
 	}
@@ -235,14 +240,8 @@ func (c *client) discard(what string) (string, error) {
 	c.closePortals(func(*portal) bool { return true })
 	c.removeAllStatements()
 	c.definitions.Release()
-	settings := c.state
-	c.state = engine.SessionState{}
-	for _, s := range setting.All() {
-		var err error
-		if c.state, err = c.state.WithSetting(s.Name, settings.Setting(s.Name)); err != nil {
-			return "", err
-		}
-	}
+	c.dropTemporaryTables()
+	c.state = c.state.WithoutDefinitions()
 	return c.resetAll(tag)()
 }
 

@@ -133,6 +133,9 @@ func (c *client) change(name, value string, reset bool) error {
 		return err
 	}
 	c.state, c.settings = state, changed
+	if name == "search_path" && !reset && !isDefaultSearchPath(value) {
+		c.warn(warningCode, "search_path has no effect: an unqualified name always refers to the schema public")
+	}
 	if !reset && strings.HasPrefix(name, "transaction_") {
 		c.setMode(name, changed[name])
 	}
@@ -270,4 +273,11 @@ func (c *client) report(name string) {
 		}
 	}
 	c.send(&pgproto3.ParameterStatus{Name: reported[i], Value: value})
+}
+
+// isDefaultSearchPath reports whether a search path lists only the schemas that are always searched.
+func isDefaultSearchPath(path string) bool {
+	return !slices.ContainsFunc(strings.Split(path, ","), func(schema string) bool {
+		return !slices.Contains([]string{"", "$user", "public", "pg_catalog", "pg_temp"}, strings.Trim(schema, ` "`))
+	})
 }

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"time"
 
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/exec/op"
@@ -132,4 +133,18 @@ func (*denial) Is(target error) bool { return target == ErrDenied }
 func IsLocal(addr string) bool {
 	at, err := netip.ParseAddrPort(addr)
 	return err == nil && at.Addr().Unmap().IsLoopback()
+}
+
+// DropTemporaryTables drops the temporary tables of a client that keeps its state between sessions.
+// It works even if ctx is done. Tables that it fails to drop expire later.
+func DropTemporaryTables(ctx context.Context, a Access, state engine.SessionState) {
+	if !state.HasTemporaryTables() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
+	defer cancel()
+	if s, done, err := a.Open(ctx); err == nil {
+		s.SetState(state)
+		_ = done(s.DropTemporaryTables(ctx))
+	}
 }

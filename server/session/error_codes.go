@@ -50,6 +50,8 @@ var codesByKind = [...]struct {
 	{errkind.DivisionByZero, Codes{"22012", http.StatusBadRequest, codes.InvalidArgument}},
 	{errkind.TooManyRows, Codes{"21000", http.StatusBadRequest, codes.InvalidArgument}},
 	{errkind.Assertion, Codes{"23514", http.StatusBadRequest, codes.InvalidArgument}},
+	{errkind.NullValue, Codes{"23502", http.StatusBadRequest, codes.InvalidArgument}},
+	{errkind.DuplicateKey, Codes{"23505", http.StatusBadRequest, codes.InvalidArgument}},
 	{errkind.BadInput, Codes{"22000", http.StatusBadRequest, codes.InvalidArgument}},
 	{errkind.FileDenied, Codes{"42501", http.StatusBadRequest, codes.InvalidArgument}},
 	{errkind.ProgramFailed, Codes{"38000", http.StatusBadRequest, codes.InvalidArgument}},

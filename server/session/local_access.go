@@ -74,7 +74,10 @@ func (a *LocalAccess) Open(ctx context.Context) (*engine.Session, func(error) er
 	if caller != owner {
 		s.ForbidPrograms("only the user who started the server may run programs")
 	}
-	return s, func(err error) error { return err }, nil
+	return s, func(err error) error {
+		s.Close(ctx)
+		return err
+	}, nil
 }
 
 // Memory implements Access.

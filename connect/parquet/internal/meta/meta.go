@@ -109,12 +109,16 @@ type Element struct {
 	LocalTime   bool // a TIMESTAMP without a time zone
 }
 
+// TableKey is the key under which the footer stores the definition of a table.
+const TableKey = "rainsql.table"
+
 // File is the decoded footer. Groups are in footer order.
 type File struct {
 	Schema    []Element
 	Rows      int64
 	Groups    []Group
 	CreatedBy string
+	Table     string // the value of TableKey in the key-value metadata
 	Encrypted bool
 	Orders    []bool // for each leaf, whether min_value and max_value use the type's sort order; nil if unspecified
 }
@@ -123,6 +127,7 @@ type File struct {
 type Group struct {
 	Rows    int64
 	Columns []byte // the Thrift-encoded list of column chunks
+	Encoded []byte // the whole row group as it appears in the footer
 
 	decoded []Chunk // nil unless KeepDecoded was called
 }

@@ -26,7 +26,14 @@ func ReadFile(footer []byte) (*File, error) {
 		case 3:
 			f.Rows = r.Int(t)
 		case 4:
-			r.Elements(t, func(t thrift.Type) { f.Groups = append(f.Groups, readGroup(r, t)) })
+			r.Elements(t, func(t thrift.Type) {
+				from := r.Pos()
+				g := readGroup(r, t)
+				g.Encoded = footer[from:r.Pos()]
+				f.Groups = append(f.Groups, g)
+			})
+		case 5:
+			f.Table = readTable(r, t)
 		case 6:
 			f.CreatedBy = string(r.Bytes(t))
 		case 7:
@@ -50,6 +57,28 @@ func ReadFile(footer []byte) (*File, error) {
 		return nil, errors.New("the footer has no row count")
 	}
 	return f, nil
+}
+
+// readTable returns the value of TableKey in a list of key-value pairs.
+func readTable(r *thrift.Reader, t thrift.Type) (table string) {
+	if t != thrift.List {
+		r.Skip(t)
+		return ""
+	}
+	r.Elements(t, func(t thrift.Type) {
+		var pair [2][]byte
+		r.Fields(t, func(id int16, t thrift.Type) {
+			if (id == 1 || id == 2) && t == thrift.Binary {
+				pair[id-1] = r.Bytes(t)
+			} else {
+				r.Skip(t)
+			}
+		})
+		if string(pair[0]) == TableKey {
+			table = string(pair[1])
+		}
+	})
+	return table
 }
 
 // readUnion returns the field ID of the union member that is set, or 0 if there is none.

@@ -12,10 +12,14 @@ var oldNames = map[Logical]int32{
 type WrittenGroup struct {
 	Rows   int64
 	Chunks []Chunk
+	// Encoded is set instead of Chunks for a row group that is carried over from an earlier footer.
+	Encoded []byte
 }
 
-// AppendFile encodes a footer.
-func AppendFile(dst []byte, schema []Element, leaves int, rows int64, groups []WrittenGroup, createdBy string) []byte {
+// AppendFile encodes a footer. The table argument is the value of TableKey, or "".
+func AppendFile(
+	dst []byte, schema []Element, leaves int, rows int64, groups []WrittenGroup, createdBy, table string,
+) []byte {
 	w := &thrift.Writer{Buf: dst}
 	w.Begin()
 	w.I32(1, 2)
@@ -27,6 +31,13 @@ func AppendFile(dst []byte, schema []Element, leaves int, rows int64, groups []W
 	w.List(4, thrift.Struct, len(groups))
 	for i, g := range groups {
 		writeGroup(w, g, i)
+	}
+	if table != "" {
+		w.List(5, thrift.Struct, 1)
+		w.Begin()
+		w.Bytes(1, []byte(TableKey))
+		w.Bytes(2, []byte(table))
+		w.End()
 	}
 	w.Bytes(6, []byte(createdBy))
 	w.List(7, thrift.Struct, leaves)
@@ -94,6 +105,10 @@ func writeLogical(w *thrift.Writer, e Element) {
 }
 
 func writeGroup(w *thrift.Writer, g WrittenGroup, ordinal int) {
+	if g.Encoded != nil {
+		w.Buf = append(w.Buf, g.Encoded...)
+		return
+	}
 	var packed, unpacked int64
 	w.Begin()
 	w.List(1, thrift.Struct, len(g.Chunks))
