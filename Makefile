@@ -325,7 +325,7 @@ python: build ## Build the Python wheel into dist, then lint and test it (needs 
 
 .PHONY: clients
 CLIENTS = $(abspath $(BIN))/clients
-clients: build ## Test PostgreSQL clients: psql and Python drivers, plus Node.js and JDBC if npm and Maven are installed
+clients: build ## Test PostgreSQL clients: psql, Python drivers, dbt, ibis and postgres_fdw, plus Node.js and JDBC if npm and Maven are installed
 	@test -x $(CLIENTS)/bin/pip || python3 -m venv $(CLIENTS)
 	$(CLIENTS)/bin/pip install --quiet --disable-pip-version-check -r test/pgclients/requirements.txt
 	@if command -v npm >/dev/null && ! test -d $(CLIENTS)/node_modules; then cd $(CLIENTS) && npm install --silent pg pg-cursor; fi

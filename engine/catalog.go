@@ -21,6 +21,7 @@ import (
 // A catalog implements analyze.Catalog. It describes a script's sources and targets to the planner
 // and collects notices about them. Its opener keeps the files open for the subsequent run.
 type catalog struct {
+	changesData bool // the script has a statement that changes files, tables, views or jobs
 	opener      *places.SessionOpener
 	tables      map[string]*analyze.Table // cache of sources that were already described
 	storedNames map[string][]string       // cached store listings for table names, by glob

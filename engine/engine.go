@@ -176,6 +176,7 @@ type Session struct {
 	job         *Job                 // the job that this session runs, or nil
 	out         statementResult      // result of the running statement
 	forbidden   restrictions
+	changedData bool
 	stdinTaken  bool              // the script is read from standard input
 	postgres    *pgcatalog.Client // nil unless the client uses the PostgreSQL protocol
 	temp        *tempSchema

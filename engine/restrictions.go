@@ -30,7 +30,12 @@ func (cat *catalog) checkMayRunPrograms() error {
 	return cat.refuseFor(cat.session.forbidden.programs)
 }
 
+// HasChangedData reports whether the session has completed a statement of a script that changes
+// files, tables, views or jobs. Such changes cannot be rolled back.
+func (s *Session) HasChangedData() bool { return s.changedData }
+
 func (cat *catalog) checkMayChange() error {
+	cat.changesData = true
 	return cat.refuseFor(cat.session.forbidden.changes)
 }
 

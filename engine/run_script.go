@@ -102,6 +102,7 @@ func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h 
 		if err := s.runWithReplanning(ctx, cat, meaning, bind, h); err != nil {
 			return withStatementNumber(script, at, st, err)
 		}
+		s.changedData = s.changedData || cat.changesData
 		if x, ok := h.(*explainingHandler); ok && !x.analyze {
 			cat.recordPlannedFiles(meaning)
 		}

@@ -6,6 +6,7 @@ package lex
 import (
 	"fmt"
 	"io"
+	"iter"
 	"slices"
 	"strings"
 	"sync"
@@ -167,4 +168,21 @@ func (r *tokenReplay) Next() (lexer.Token, error) {
 		r.toks = r.toks[1:]
 	}
 	return t, nil
+}
+
+// Scan yields a query's tokens, excluding comments, up to and including the EOF token. It skips
+// invalid characters, which the engine reports later. Unlike [Tokens], it uses constant memory.
+func Scan(text string) iter.Seq[lexer.Token] {
+	return func(yield func(lexer.Token) bool) {
+		scanner := NewScanner(lexer.Position{Filename: "query", Line: 1, Column: 1}, text)
+		for {
+			t, err := scanner.Scan()
+			if err != nil && err.Stands == 0 || t.Type == Comment {
+				continue
+			}
+			if !yield(t) || t.EOF() {
+				return
+			}
+		}
+	}
 }

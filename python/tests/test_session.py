@@ -87,3 +87,25 @@ def test_close() -> None:
     for call in (running.fetchall, con.fetchall, lambda: con.sql("SELECT 1")):
         with pytest.raises(Error, match="closed"):
             call()
+
+
+def test_temporary_tables(tmp_path: Path) -> None:
+    with rainsql.connect() as con, rainsql.connect() as other:
+        con.execute("CREATE TEMP TABLE scratch (n INT)").execute("INSERT INTO scratch VALUES (?)", [1])
+        assert con.sql("FROM scratch").fetchall() == [(1,)]
+        with pytest.raises(Error, match="scratch"):
+            other.sql("FROM scratch")
+    assert rainsql.sql("SHOW FILES").fetchall() == []
+
+
+def test_frames_are_sources_of_changes(con: Connection) -> None:
+    con.execute("CREATE TABLE stock AS FROM (VALUES (1, 10), (2, 20), (3, 30)) AS v (id, n)")
+    stock = pd.DataFrame({"id": [2, 4], "n": [5, 7]})
+    con.register("delivery", stock)
+    con.execute(
+        """MERGE INTO stock USING delivery d ON stock.id = d.id
+        WHEN MATCHED THEN UPDATE SET n = stock.n + d.n WHEN NOT MATCHED THEN INSERT VALUES (d.id, d.n)"""
+    )
+    con.execute("DELETE FROM stock USING delivery d WHERE stock.id = d.id - 1")
+    del stock
+    assert con.sql("FROM stock ORDER BY id").fetchall() == [(2, 25), (4, 7)]

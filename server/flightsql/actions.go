@@ -76,13 +76,13 @@ func (s *server) prepare(ctx context.Context, c caller, body []byte) ([]byte, er
 	if err != nil {
 		return nil, err
 	}
-	text, names := t.withParameters()
+	text, names := t.Unbound()
 	columns, parameters, err := session.Describe(ctx, text, names)
 	if err := done(err); err != nil {
 		return nil, err
 	}
 	schema, given := arrowipc.PlainSchema(columns), types.Schema{}
-	for i, name := range t.names() {
+	for i, name := range t.Names() {
 		given = append(given, types.Field{Name: name, Type: parameters[i]})
 	}
 	isUpdate := len(schema.Fields()) == 0

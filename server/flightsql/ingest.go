@@ -74,7 +74,7 @@ func (s *server) ingest(
 		}
 		into += " (" + strings.Join(names, ", ") + ")"
 	}
-	return s.update(c, stream, into+query)
+	return s.update(c, stream, statement{Text: into + query})
 }
 
 func quoteName(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }

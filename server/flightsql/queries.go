@@ -8,44 +8,66 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/rainsql/rainsql/connect/arrowipc"
+	"github.com/rainsql/rainsql/engine"
+	"github.com/rainsql/rainsql/internal/prepared"
 	"github.com/rainsql/rainsql/server/flightsql/messages"
 )
 
 // A statement is a prepared statement. It is encoded in its handle, so the server keeps no state
 // for it.
 type statement struct {
-	Text  string `pb:"1"` // the query as prepared
-	Bound string `pb:"2"` // the query with values substituted; "" if unbound
+	Text string `pb:"1"`
+	// Substituted is the query with its values as text. Only servers of release 993fb5a and earlier
+	// put it in a handle, which a client may still hold after an upgrade.
+	Substituted string           `pb:"2"`
+	Values      []prepared.Value `pb:"3"`
 }
 
-// text returns the query to run.
-func (s statement) text() (string, error) {
-	if s.Bound != "" {
-		return s.Bound, nil
+// size returns the bytes that the statement retains.
+func (st statement) size() int64 {
+	n := len(st.Text)
+	for _, v := range st.Values {
+		n += len(v.Data)
 	}
-	t, err := parseTemplate(s.Text)
-	if err == nil && t.values > 0 {
-		err = invalid("the statement has %d unbound parameters", t.values)
-	}
-	return s.Text, err
+	return int64(n)
 }
 
-// queryText returns the query in c. ok is false if c is not a query command.
-func (c command) queryText() (text string, ok bool, err error) {
+// bind sets the statement's parameters in a session and returns the text to run.
+func (st statement) bind(ctx context.Context, s *engine.Session) (string, error) {
+	if len(st.Values) == 0 {
+		return st.Text, nil
+	}
+	t, err := parseTemplate(st.Text)
+	if err != nil {
+		return "", err
+	}
+	if t.Len() != len(st.Values) || t.Size(st.Values) > maxBoundBytes {
+		return "", invalid("invalid prepared statement handle")
+	}
+	return t.Bind(ctx, s, st.Values)
+}
+
+// query returns the statement that c runs. ok is false if c is not a query command.
+func (c command) query() (st statement, ok bool, err error) {
 	switch c.name {
 	case "CommandStatementQuery":
 		var q messages.StatementText
 		err := c.decode(&q)
-		return q.Query, true, err
+		return statement{Text: q.Query}, true, err
 	case "CommandPreparedStatementQuery":
-		st, err := c.statement()
-		if err != nil {
-			return "", true, err
+		if st, err = c.statement(); err != nil || len(st.Values) > 0 {
+			return st, true, err
 		}
-		text, err := st.text()
-		return text, true, err
+		if st.Substituted != "" {
+			return statement{Text: st.Substituted}, true, nil
+		}
+		t, err := parseTemplate(st.Text)
+		if err == nil && t.Len() > 0 {
+			err = invalid("the statement has %d unbound parameters", t.Len())
+		}
+		return st, true, err
 	}
-	return "", false, nil
+	return st, false, nil
 }
 
 // statement decodes the prepared statement handle in c.
@@ -68,7 +90,7 @@ func (s *server) flightInfo(ctx context.Context, c caller, d *messages.FlightDes
 	if err != nil {
 		return nil, err
 	}
-	text, isQuery, err := cmd.queryText()
+	st, isQuery, err := cmd.query()
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +101,7 @@ func (s *server) flightInfo(ctx context.Context, c caller, d *messages.FlightDes
 		}
 		return newInfo(l.schema, d, d.Cmd), nil
 	}
-	r, err := s.start(c, text)
+	r, err := s.start(c, st)
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +128,7 @@ func (s *server) schema(ctx context.Context, c caller, d *messages.FlightDescrip
 	if err != nil {
 		return nil, err
 	}
-	text, isQuery, err := cmd.queryText()
+	st, isQuery, err := cmd.query()
 	if err != nil {
 		return nil, err
 	}
@@ -117,7 +139,7 @@ func (s *server) schema(ctx context.Context, c caller, d *messages.FlightDescrip
 		}
 		return &messages.SchemaResult{Schema: schemaBytes(l.schema)}, nil
 	}
-	schema, err := s.plan(ctx, c, text)
+	schema, err := s.plan(ctx, c, st)
 	if err != nil {
 		return nil, err
 	}
@@ -126,10 +148,14 @@ func (s *server) schema(ctx context.Context, c caller, d *messages.FlightDescrip
 
 // plan returns the result schema of a query. The schema has no fields if the query returns no
 // result.
-func (s *server) plan(ctx context.Context, c caller, text string) (*arrow.Schema, error) {
+func (s *server) plan(ctx context.Context, c caller, st statement) (*arrow.Schema, error) {
 	session, done, err := s.open(ctx, c)
 	if err != nil {
 		return nil, err
+	}
+	text, err := st.bind(ctx, session)
+	if err != nil {
+		return nil, done(err)
 	}
 	schema, err := session.Schema(ctx, text)
 	if err := done(err); err != nil {
@@ -159,14 +185,14 @@ func (s *server) get(c caller, stream grpc.ServerStream) error {
 		}
 		return s.send(stream, r)
 	}
-	text, isQuery, err := cmd.queryText()
+	st, isQuery, err := cmd.query()
 	if err != nil {
 		return err
 	}
 	if !isQuery {
 		return s.sendListing(c, stream, cmd)
 	}
-	r, err := s.start(c, text)
+	r, err := s.start(c, st)
 	if err != nil {
 		return err
 	}

@@ -33,10 +33,10 @@ type result struct {
 const maxResults = 1000
 
 // start starts running a query for a client.
-func (s *server) start(c caller, text string) (*result, error) {
+func (s *server) start(c caller, st statement) (*result, error) {
 	r := &result{handle: rand.Text(), owner: c.identity}
 	memory := s.access.Memory().Reserve("request") // the query text outlives the call
-	if err := memory.Grow(int64(len(text))); err != nil {
+	if err := memory.Grow(st.size()); err != nil {
 		return nil, err
 	}
 	s.mu.Lock()
@@ -55,25 +55,29 @@ func (s *server) start(c caller, text string) (*result, error) {
 			defer s.queries.Done()
 			defer memory.Release()
 			defer stop()
-			return s.run(ctx, c, text, h)
+			return s.run(ctx, c, st, h)
 		})
 	return r, nil
 }
 
 // run runs a query. If it returns no result, its definitions and settings are kept for the client's
 // later calls.
-func (s *server) run(ctx context.Context, c caller, text string, h engine.Handler) error {
+func (s *server) run(ctx context.Context, c caller, st statement, h engine.Handler) error {
 	var definitions *op.Reservation
 	defer func() { definitions.Release() }()
-	if bytes := session.DefinitionMemory(text); bytes > 0 {
+	if bytes := session.DefinitionMemory(st.Text); bytes > 0 {
 		definitions = s.access.Memory().Reserve("session")
-		if err := definitions.Grow(bytes); err != nil {
+		if err := definitions.Grow(bytes + st.size()); err != nil {
 			return err
 		}
 	}
 	opened, done, err := s.open(ctx, c)
 	if err != nil {
 		return err
+	}
+	text, err := st.bind(ctx, opened)
+	if err != nil {
+		return done(err)
 	}
 	if err := done(opened.Run(ctx, "query", text, h)); err != nil {
 		if ctx.Err() != nil {

@@ -195,6 +195,9 @@ func TestPreparedStatements(t *testing.T) {
 		{"FROM a FILTER n = $least OR s = $name", []arrow.Field{
 			{Name: "name", Type: arrow.BinaryTypes.String}, {Name: "least", Type: arrow.PrimitiveTypes.Int32},
 		}, `[{"name": "y", "least": 5}]`, "n int64, s utf8\n2,y"},
+		{"SELECT count(*) AS c FROM a GROUP BY ?", []arrow.Field{number}, `[{"1": 7}]`, "c int64\n2"},
+		{"SELECT hex(?) AS x", []arrow.Field{{Name: "1", Type: arrow.BinaryTypes.Binary}}, `[{"1": "/wA="}]`,
+			"x utf8\nFF00"},
 		{"SELECT ? AS x", []arrow.Field{text}, `[{"2": null}]`, "x utf8\n(null)"},
 		{"FROM a FILTER n = ?", nil, "", "InvalidArgument: the statement has 1 unbound parameters"},
 		{"FROM a FILTER n = ?", []arrow.Field{number, text}, `[{"1": 1, "2": "x"}]`,

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/ipc"
 	"github.com/apache/arrow-go/v18/arrow/memory"
 	"google.golang.org/grpc"
@@ -38,7 +37,7 @@ func (s *server) put(c caller, stream grpc.ServerStream) error {
 		if err := cmd.decode(&q); err != nil {
 			return err
 		}
-		rows, err := s.update(c, stream, q.Query)
+		rows, err := s.update(c, stream, statement{Text: q.Query})
 		if err != nil {
 			return err
 		}
@@ -49,8 +48,8 @@ func (s *server) put(c caller, stream grpc.ServerStream) error {
 			return err
 		}
 		var rows int64
-		err = in.bind(st, func(text string) error {
-			n, err := s.update(c, stream, text)
+		err = in.bind(st, func(bound statement) error {
+			n, err := s.update(c, stream, bound)
 			rows += n
 			return err
 		})
@@ -64,11 +63,11 @@ func (s *server) put(c caller, stream grpc.ServerStream) error {
 			return err
 		}
 		given := 0
-		err = in.bind(st, func(text string) error {
+		err = in.bind(st, func(bound statement) error {
 			if given++; given > 1 {
 				return invalid("a query accepts only one row of parameters")
 			}
-			st.Bound = text
+			st = bound
 			return nil
 		})
 		if err != nil {
@@ -88,8 +87,8 @@ func (s *server) put(c caller, stream grpc.ServerStream) error {
 }
 
 // update runs a statement that returns no result, and returns the number of rows written.
-func (s *server) update(c caller, stream grpc.ServerStream, text string) (int64, error) {
-	r, err := s.start(c, text)
+func (s *server) update(c caller, stream grpc.ServerStream, st statement) (int64, error) {
+	r, err := s.start(c, st)
 	if err != nil {
 		return 0, err
 	}
@@ -132,17 +131,17 @@ func (*sentMessages) Release() {}
 
 // bind calls the given function with the bound statement for each row of parameter values. A
 // statement without parameters is run once.
-func (m *sentMessages) bind(st statement, run func(text string) error) error {
+func (m *sentMessages) bind(st statement, run func(bound statement) error) error {
 	t, err := parseTemplate(st.Text)
 	if err != nil {
 		return err
 	}
-	if t.values == 0 {
-		return run(st.Text)
+	if t.Len() == 0 {
+		return run(st)
 	}
 	rows, err := ipc.NewReaderFromMessageReader(m, ipc.WithAllocator(&boundedAllocator{left: maxBoundBytes}))
 	if errors.Is(err, io.EOF) {
-		return invalid("the statement has %d unbound parameters", t.values)
+		return invalid("the statement has %d unbound parameters", t.Len())
 	}
 	if err != nil {
 		return invalid("cannot read the parameter values: %v", err)
@@ -150,24 +149,24 @@ func (m *sentMessages) bind(st statement, run func(text string) error) error {
 	defer rows.Release()
 	for rows.Next() {
 		batch := rows.RecordBatch()
-		order, err := t.columnsOf(batch.Schema())
+		order, err := columnsOf(t, batch.Schema())
 		if err != nil {
 			return err
 		}
 		for row := range int(batch.NumRows()) {
-			literals, err := literalsOf(batch, order, row)
+			values, err := valuesOf(batch, order, row)
 			if err != nil {
 				return err
 			}
-			size := t.boundSize(literals)
+			size := t.Size(values)
 			if size > maxBoundBytes {
-				return invalid("the statement exceeds %d MB after its parameters are substituted", maxBoundBytes>>20)
+				return invalid("the statement and its parameter values exceed %d MB", maxBoundBytes>>20)
 			}
 			m.memory.Release()
 			if err := m.memory.Grow(2 * size); err != nil {
 				return err
 			}
-			if err := run(t.withLiterals(literals)); err != nil {
+			if err := run(statement{Text: st.Text, Values: values}); err != nil {
 				return err
 			}
 		}
@@ -196,42 +195,3 @@ func (a *boundedAllocator) Reallocate(size int, b []byte) []byte {
 
 // Free implements memory.Allocator.
 func (a *boundedAllocator) Free(b []byte) { a.left += len(b) }
-
-// literalsOf returns a row's values as literals, taking the columns in the given order. It recovers
-// from panics because Arrow's reader does not fully validate its input.
-func literalsOf(batch arrow.RecordBatch, order []int, row int) (literals []string, err error) {
-	defer func() {
-		if fault := recover(); fault != nil {
-			err = invalid("malformed parameter values: %v", fault)
-		}
-	}()
-	literals = make([]string, len(order))
-	for i, col := range order {
-		if literals[i], err = literal(batch.Column(col), row); err != nil {
-			return nil, err
-		}
-	}
-	return literals, nil
-}
-
-// columnsOf returns the column index for each parameter. Columns are matched by name if every
-// parameter has a matching column, and by position otherwise.
-func (t template) columnsOf(schema *arrow.Schema) ([]int, error) {
-	if n := schema.NumFields(); n != t.values {
-		return nil, invalid("the statement has %d parameters, but %d values were supplied", t.values, n)
-	}
-	order, byName := make([]int, t.values), make([]int, t.values)
-	named := true
-	for i, name := range t.names() {
-		order[i] = i
-		if found := schema.FieldIndices(name); len(found) == 1 {
-			byName[i] = found[0]
-		} else {
-			named = false
-		}
-	}
-	if named {
-		return byName, nil
-	}
-	return order, nil
-}

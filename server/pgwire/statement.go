@@ -10,7 +10,6 @@ import (
 
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/parser/lex"
-	"github.com/rainsql/rainsql/server/session"
 )
 
 // A statement is one statement in the text that a client sent. Its tokens exclude comments and end
@@ -39,7 +38,7 @@ func splitStatements(text string, memory *op.Reservation) ([]*statement, error) 
 	var tokens []lexer.Token
 	var uncharged int64
 	dropsRest := false
-	for t := range session.Tokens(text) {
+	for t := range lex.Scan(text) {
 		isEnd := t.EOF() || t.Type == lex.Op && t.Value == ";"
 		switch {
 		case isEnd && len(tokens) == 0:

@@ -1,10 +1,7 @@
 package session
 
 import (
-	"iter"
 	"strings"
-
-	"github.com/alecthomas/participle/v2/lexer"
 
 	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/parser/lex"
@@ -14,29 +11,12 @@ import (
 // read buffer and the string copied from it.
 func RequestMemory(n int) int64 { return 3 * int64(n) }
 
-// Tokens yields a query's tokens, excluding comments, up to and including the EOF token. It skips
-// invalid characters, which the engine reports later. Unlike lex.Tokens, it uses constant memory.
-func Tokens(text string) iter.Seq[lexer.Token] {
-	return func(yield func(lexer.Token) bool) {
-		scanner := lex.NewScanner(lexer.Position{Filename: "query", Line: 1, Column: 1}, text)
-		for {
-			t, err := scanner.Scan()
-			if err != nil && err.Stands == 0 || t.Type == lex.Comment {
-				continue
-			}
-			if !yield(t) || t.EOF() {
-				return
-			}
-		}
-	}
-}
-
 // DefinitionMemory estimates the memory that a session retains after running a script. This is the
 // size of the syntax tree if the script defines a name with LET or CREATE FUNCTION, and 0
 // otherwise.
 func DefinitionMemory(script string) int64 {
 	var words []string // leading words of the current statement
-	for t := range Tokens(script) {
+	for t := range lex.Scan(script) {
 		switch word := strings.ToUpper(t.Value); {
 		case t.Type == lex.Op && word == ";":
 			words = words[:0]

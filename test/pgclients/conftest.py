@@ -1,12 +1,16 @@
-"""A server over a new folder, with a table of every type and one of a million rows."""
+"""Starts rainsql, with a table of every type and one of a million rows, and PostgreSQL for comparison."""
 
 from __future__ import annotations
 
 import os
 import re
+import shutil
+import socket
 import subprocess
+import tempfile
 from collections.abc import Iterator
 from dataclasses import dataclass
+from pathlib import Path
 
 import psycopg
 import pytest
@@ -28,7 +32,7 @@ FROM range(1000000)
 
 @dataclass
 class Server:
-    """Where the server answers."""
+    """The address of a server."""
 
     host: str
     port: int
@@ -36,6 +40,11 @@ class Server:
     @property
     def url(self) -> str:
         return f"postgresql://me@{self.host}:{self.port}/rainsql"
+
+    @property
+    def dialect_url(self) -> str:
+        """The URL of the database that selects the PostgreSQL dialect."""
+        return f"{self.url}_pg"
 
 
 @pytest.fixture(scope="session")
@@ -56,3 +65,38 @@ def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Server]:
         finally:
             process.terminate()
             process.wait(timeout=60)
+
+
+def postgres_directory() -> Path:
+    """Return the directory of PostgreSQL's server programs, as test/services does."""
+    if given := os.environ.get("RAINSQL_TEST_POSTGRES"):
+        return Path(given)
+    found = shutil.which("initdb") or max(Path("/usr/lib/postgresql").glob("*/bin/initdb"), default=None)
+    if not found:
+        pytest.skip("PostgreSQL is not installed; set RAINSQL_TEST_POSTGRES to the directory of initdb")
+    return Path(found).resolve().parent
+
+
+@pytest.fixture(scope="session")
+def postgres() -> Iterator[Server]:
+    """A real PostgreSQL with an empty database rainsql_pg, so that only the port differs from rainsql's URL."""
+    programs = postgres_directory()
+    user = "nobody" if os.geteuid() == 0 else None  # PostgreSQL refuses to run as root
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        at = Server(*probe.getsockname())
+    with tempfile.TemporaryDirectory(prefix="rainsql-postgres-") as folder:
+        if user:
+            shutil.chown(folder, user)
+
+        def run(program: str, *arguments: str) -> None:
+            command = [programs / program, *arguments]
+            subprocess.run(command, check=True, user=user, cwd=folder, stdout=subprocess.DEVNULL)
+
+        run("initdb", "-D", "data", "--username=me", "--auth=trust", "--encoding=UTF8", "--locale=C", "--no-sync")
+        options = f"-h {at.host} -p {at.port} -k '' -c fsync=off -c timezone=UTC"
+        run("pg_ctl", "-D", "data", "-l", "log", "-o", options, "--wait", "start")
+        try:
+            run("createdb", "-h", at.host, "-p", str(at.port), "-U", "me", "rainsql_pg")
+            yield at
+        finally:
+            run("pg_ctl", "-D", "data", "-m", "immediate", "stop")

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
+import secrets
 import sys
 import weakref
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 import pyarrow as pa
@@ -49,6 +51,7 @@ class Connection:
         self._session: Session | None = Session()
         self._results: weakref.WeakSet[Result] = weakref.WeakSet()
         self._executed: Result | None = None
+        self._drop_temporary_tables: Callable[[], object] | None = None
 
     def sql(self, query: str, params: Parameters | None = None, **tables: object) -> Result:
         """Run a query in RQL or SQL.
@@ -118,6 +121,8 @@ class Connection:
         for result in list(self._results):
             result.close()
         self._session = self._executed = None
+        if self._drop_temporary_tables:
+            self._drop_temporary_tables()
 
     def __enter__(self) -> Connection:
         """Return the connection, which is closed when the with statement ends."""
@@ -169,6 +174,8 @@ class Connection:
         session = self._open_session()
         self._check_local(tables)
         script = BoundScript(query, parameters)
+        if any(map(_syntax.creates_temporary_table, script.statements)):
+            self._keep_temporary_tables()
         names = {token.name for statement in script.statements for token in statement}
         candidates = {name: variables[name] for name in names if name in variables and not self._cluster}
         replay = Replay(session, script, tables, functools.partial(self._find_variables, candidates))
@@ -178,6 +185,12 @@ class Connection:
         result = Result(process, script.column_name, continuous=replay.continuous)
         self._results.add(result)
         return result
+
+    def _keep_temporary_tables(self) -> None:
+        """Give all later processes the same temporary schema, which is dropped with the connection."""
+        if self._drop_temporary_tables is None:
+            schema = self._env["RAINSQL_TEMP_SCHEMA"] = f"pg_temp_{secrets.token_hex(12)}"
+            self._drop_temporary_tables = weakref.finalize(self, _drop_schema, self._flags, self._env, schema)
 
     def _start(self, script: BoundScript, replay: Replay) -> Process:
         # A retry is safe only if no earlier statement can have written anything.
@@ -211,6 +224,11 @@ class Connection:
         except Error:
             return False
         return True
+
+
+def _drop_schema(flags: Sequence[str], env: Mapping[str, str], name: str) -> None:
+    with contextlib.suppress(Error, OSError):  # temporary tables that remain expire later
+        Process(flags, env, f"DROP SCHEMA IF EXISTS {name} CASCADE")
 
 
 def caller_variables() -> dict[str, object]:

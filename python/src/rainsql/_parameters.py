@@ -147,7 +147,7 @@ def _fit_command_line(scalars: Mapping[str, Scalar]) -> dict[str, str]:
 def merge_inserts(text: str, rows: Sequence[Parameters]) -> str | None:
     """Return one INSERT for all rows, or None if the statement must run once for each row.
 
-    Each INSERT rewrites the table, so separate statements take quadratic time.
+    Each separate statement would start a process and commit a change.
     """
     statements = split(text)
     if len(statements) != 1 or not rows:

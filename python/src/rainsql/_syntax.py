@@ -25,6 +25,7 @@ _OTHER_CLAUSES = {
 _CLAUSES = _BEFORE_SOURCE | _OTHER_CLAUSES | {"PIVOT", "UNNEST"}
 _AFTER_COLUMN = _CLAUSES | {",", ")", ";"}
 _SOURCE_MODIFIERS = {"ALL", "DISTINCT", "BY", "NAME", "LATERAL", "TABLE", "PUBLIC", "."}
+_BEFORE_TARGET_TABLE = {"CREATE", "REPLACE", "TEMP", "TEMPORARY", "UNLOGGED", "DROP", "ALTER", "TRUNCATE"}
 _FUNCTIONS_WITH_FROM = {"EXTRACT", "SUBSTRING", "TRIM", "OVERLAY"}
 
 
@@ -51,7 +52,13 @@ def may_write(statement: Statement) -> bool:
     if changed := target(statement):
         return changed.drops
     is_query = statement[0].keyword in ("SELECT", "FROM", "WITH", "TRANSFORM")
-    return not is_query or any(token.keyword in ("INTO", "EXEC") for token in statement)
+    return not is_query or any(token.keyword in ("INTO", "EXEC", "UPDATE", "DELETE") for token in statement)
+
+
+def creates_temporary_table(statement: Statement) -> bool:
+    """Report whether a statement is CREATE TEMP TABLE."""
+    head = " ".join(token.keyword or "_" for token in statement[:6])
+    return bool(re.match(r"CREATE (OR REPLACE )?(LOCAL |GLOBAL )?TEMP(ORARY)? TABLE", head))
 
 
 def is_continuous(statement: Statement, reads_stream: bool) -> bool:
@@ -111,7 +118,9 @@ def sources(statement: Statement) -> list[str]:
                 scopes[-1].ctes.add(scopes[-1].next_cte)
         elif (previous == "." and not is_source) or (previous, keyword) == ("*", "EXCEPT"):
             continue
-        elif keyword in _BEFORE_SOURCE:
+        elif (previous, keyword) in (("DELETE", "FROM"), ("MERGE", "INTO")):  # the target must be a stored table
+            scope.clause = "TARGET"
+        elif keyword in _BEFORE_SOURCE or (keyword == "USING" and scope.clause == "TARGET"):
             compares = previous == "DISTINCT" and earlier in ("IS", "NOT")
             if not compares and scope.opener not in _FUNCTIONS_WITH_FROM:
                 scope.clause, expected = "FROM", True
@@ -126,7 +135,7 @@ def sources(statement: Statement) -> list[str]:
             if token.name and not any(token.name.lower() in outer.ctes for outer in scopes):
                 found.append(token.name)
         elif keyword == "TABLE":
-            expected = previous not in ("CREATE", "REPLACE", "DROP")
+            expected = previous not in _BEFORE_TARGET_TABLE
         else:
             expected = i == 0 and keyword in _COMMANDS_WITH_SOURCE
     return list(dict.fromkeys(found))
