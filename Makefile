@@ -413,6 +413,10 @@ bench-state: ## Measure the cost of one new row next to a large state, state ove
 	$(GO) test -run '^$$' -bench 'FlatState' -benchtime 1x ./bench
 	$(GO) test -run '^$$' -bench 'Recovery' -benchtime 3x ./test/clusters/process
 
+.PHONY: bench-inserts
+bench-inserts: ## Compare 1,000 single-row INSERTs into an empty table and into ten million rows
+	$(GO) test -vet=off -run '^$$' -bench SmallInserts -benchtime 1x -count 3 ./bench
+
 .PHONY: bench-logs
 bench-logs: ## Compare log search over 1 GB with grep and ripgrep
 	$(GO) test -run '^$$' -bench 'Grep|SystemLogs' -benchtime 5x -timeout 2h ./test/clusters/process

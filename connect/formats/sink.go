@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"slices"
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/arrowipc"
 	"github.com/rainsql/rainsql/connect/compress"
 	"github.com/rainsql/rainsql/connect/csv"
+	"github.com/rainsql/rainsql/connect/infer"
 	"github.com/rainsql/rainsql/connect/json"
 	"github.com/rainsql/rainsql/connect/lines"
 	"github.com/rainsql/rainsql/connect/parquet"
@@ -175,6 +177,9 @@ func NewWriter(w io.Writer, format string, schema types.Schema, o connect.Option
 	if err != nil {
 		return nil, err
 	}
+	if k.format == "arrow" || k.format == "arrows" {
+		schema = withDistinctNames(schema)
+	}
 	var enc write.Encoder
 	if k.isText() {
 		if enc, err = newEncoder(k.format, schema, o); err != nil {
@@ -195,4 +200,16 @@ func newEncoder(format string, schema types.Schema, o connect.Options) (write.En
 		return lines.NewEncoder(schema)
 	}
 	return csv.NewEncoder(format, schema, o)
+}
+
+// withDistinctNames adds the suffixes _1, _2 and so on to duplicate column names, as DuckDB does
+// for data frames, which cannot hold duplicates.
+func withDistinctNames(schema types.Schema) types.Schema {
+	schema = slices.Clone(schema)
+	for i, name := range infer.UsableNames(schema.Names()) {
+		if schema[i].Name != "" {
+			schema[i].Name = name
+		}
+	}
+	return schema
 }

@@ -55,6 +55,31 @@ func constraintRows(s *session) (rows []row) {
 	return rows
 }
 
+// constraintTextRows holds the results of pg_get_constraintdef.
+func constraintTextRows(s *session) (rows []row) {
+	for _, t := range s.tables {
+		add := func(name, text string) {
+			rows = append(rows, row{"oid": t.objectOID("constraint", name), "definition": text})
+		}
+		for _, k := range t.Constraints.Keys {
+			kind, names := "UNIQUE", slices.Clone(k.Columns)
+			if k.Primary {
+				kind = "PRIMARY KEY"
+			}
+			for i, name := range names {
+				if strings.Trim(name, "abcdefghijklmnopqrstuvwxyz_") != "" {
+					names[i] = `"` + strings.ReplaceAll(name, `"`, `""`) + `"`
+				}
+			}
+			add(k.Name, kind+" ("+strings.Join(names, ", ")+")")
+		}
+		for _, c := range t.Constraints.Checks {
+			add(c.Name, "CHECK ("+c.Expr.Text+")")
+		}
+	}
+	return rows
+}
+
 // indexRows lists an index for each key, because that is where many clients look for keys.
 func indexRows(s *session) (rows []row) {
 	for _, t := range s.tables {

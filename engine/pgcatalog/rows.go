@@ -34,6 +34,7 @@ var rowsOf = map[string]func(*session) []row{
 	"information_schema.columns":           informationColumnRows,
 	"pg_catalog.pg_attrdef":                defaultRows,
 	"pg_catalog.pg_constraint":             constraintRows,
+	"pg_catalog.rainsql_constraint_texts":  constraintTextRows,
 	"pg_catalog.pg_index":                  indexRows,
 	"information_schema.table_constraints": tableConstraintRows,
 	"information_schema.key_column_usage":  keyColumnRows,

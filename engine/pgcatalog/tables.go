@@ -166,6 +166,6 @@ var (
 	needsColumns = map[string]bool{
 		"pg_catalog.pg_attribute": true, "information_schema.columns": true, "pg_catalog.pg_attrdef": true,
 		"pg_catalog.pg_constraint": true, "pg_catalog.pg_index": true, "information_schema.table_constraints": true,
-		"information_schema.key_column_usage": true,
+		"information_schema.key_column_usage": true, "pg_catalog.rainsql_constraint_texts": true,
 	}
 )

@@ -205,8 +205,7 @@ func (b *exprBinder) bindColumn(n ast.Node, table string, name ast.Name) expr.Ex
 func (b *exprBinder) bindField(e *ast.Field) expr.Expr {
 	t, ok := e.X.(*ast.Ref)
 	if inner, nested := e.X.(*ast.Field); nested { // a schema-qualified column, as in public.orders.id
-		if schema, isName := inner.X.(*ast.Ref); isName && b.isSchemaName(schema.Name.Text) &&
-			b.hasTable(inner.Name.Text) {
+		if b.isSchema(inner.X) && b.hasTable(inner.Name.Text) {
 			return b.bindColumn(e, inner.Name.Text, e.Name)
 		}
 	}

@@ -39,15 +39,17 @@ var catalogSchemas = map[string]bool{"pg_catalog": true, "information_schema": t
 // catalogLookups describes the lookups by OID. Each entry holds a catalog table, its OID column and
 // the column to return.
 var catalogLookups = map[string][3]string{
-	"pg_class":            {"pg_catalog.pg_class", "oid", "relname"},
-	"pg_class.relpages":   {"pg_catalog.pg_class", "oid", "relpages"},
-	"pg_proc":             {"pg_catalog.pg_proc", "oid", "proname"},
-	"pg_proc.prorettype":  {"pg_catalog.pg_proc", "oid", "prorettype"},
-	"pg_type":             {"pg_catalog.rainsql_type_names", "oid", "name"},
-	"pg_type.typname":     {"pg_catalog.pg_type", "oid", "typname"},
-	"pg_namespace":        {"pg_catalog.pg_namespace", "oid", "nspname"},
-	"pg_roles":            {"pg_catalog.pg_roles", "oid", "rolname"},
-	"pg_views.definition": {"pg_catalog.rainsql_view_texts", "oid", "definition"},
+	"pg_class":                 {"pg_catalog.pg_class", "oid", "relname"},
+	"pg_class.relpages":        {"pg_catalog.pg_class", "oid", "relpages"},
+	"pg_class.relnamespace":    {"pg_catalog.pg_class", "oid", "relnamespace"},
+	"pg_constraint.definition": {"pg_catalog.rainsql_constraint_texts", "oid", "definition"},
+	"pg_proc":                  {"pg_catalog.pg_proc", "oid", "proname"},
+	"pg_proc.prorettype":       {"pg_catalog.pg_proc", "oid", "prorettype"},
+	"pg_type":                  {"pg_catalog.rainsql_type_names", "oid", "name"},
+	"pg_type.typname":          {"pg_catalog.pg_type", "oid", "typname"},
+	"pg_namespace":             {"pg_catalog.pg_namespace", "oid", "nspname"},
+	"pg_roles":                 {"pg_catalog.pg_roles", "oid", "rolname"},
+	"pg_views.definition":      {"pg_catalog.rainsql_view_texts", "oid", "definition"},
 }
 
 // catalogColumns returns the key and value columns of the given catalogLookups entry.

@@ -19,15 +19,18 @@ var postgresFunctions = map[string]string{
 	"current_role": "current_setting('rainsql.user')", "user": "current_setting('rainsql.user')",
 	"pg_get_userbyid": "CASE WHEN $1 = 10 THEN current_setting('rainsql.user') ELSE 'unknown (OID=' || $1 || ')' END",
 
-	"pg_table_is_visible": "$1 < 13000 OR $1 >= 16384", // excludes the OIDs of objects in information_schema
-	"pg_type_is_visible":  "$1 IS NOT NULL", "pg_function_is_visible": "$1 IS NOT NULL",
+	"pg_table_is_visible": "regexp_matches(pg_catalog.lookup('pg_namespace', pg_catalog.lookup('pg_class.relnamespace', " +
+		"$1)::BIGINT), '^(public|pg_catalog|pg_temp.*)$')",
+	"pg_type_is_visible": "$1 IS NOT NULL", "pg_function_is_visible": "$1 IS NOT NULL",
 	"pg_collation_is_visible":    "$1 IS NOT NULL",
 	"pg_relation_is_publishable": "false", "pg_is_in_recovery": "false", "pg_my_temp_schema": "0",
+	"pg_is_other_temp_schema": "$1 IS NULL", // the catalogs list only the temporary schema of this session
 	"pg_backend_pid": "1",
 
-	"pg_get_expr": "$1::STRING", "pg_get_constraintdef": "NULL::STRING", "pg_get_indexdef": "NULL::STRING",
-	"pg_get_ruledef":    "NULL::STRING",
-	"pg_get_triggerdef": "NULL::STRING", "pg_get_partkeydef": "NULL::STRING",
+	"pg_get_expr": "$1::STRING", "pg_get_indexdef": "NULL::STRING",
+	"pg_get_constraintdef": "pg_catalog.lookup('pg_constraint.definition', $1)",
+	"pg_get_ruledef":       "NULL::STRING",
+	"pg_get_triggerdef":    "NULL::STRING", "pg_get_partkeydef": "NULL::STRING",
 	"pg_get_statisticsobjdef_columns": "NULL::STRING",
 	"pg_get_function_result": "pg_catalog.lookup('pg_type', pg_catalog.lookup('pg_proc.prorettype', " +
 		"$1)::BIGINT)",

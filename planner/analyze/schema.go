@@ -153,6 +153,15 @@ func (a *Analyzer) bindDropSchema(b *ast.Control) Statement {
 	return &DropSchema{Name: name, Cascade: b.Cascade}
 }
 
+// isSchema reports whether e can be the schema in schema.table.column, with or without a database.
+func (b *exprBinder) isSchema(e ast.Expr) bool {
+	if qualified, ok := e.(*ast.Field); ok {
+		e = qualified.X
+	}
+	name, ok := e.(*ast.Ref)
+	return ok && b.isSchemaName(name.Name.Text)
+}
+
 // isSchemaName reports whether the first part of a.b.c can be a schema, because it is not the name
 // of anything else.
 func (b *exprBinder) isSchemaName(name string) bool {

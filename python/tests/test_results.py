@@ -102,3 +102,8 @@ def test_explain(con: Connection) -> None:
 
 def test_version() -> None:
     assert rainsql.__version__.count(".") == 2
+
+
+def test_duplicate_column_names(con: rainsql.Connection) -> None:
+    frame = con.sql("SELECT * FROM (SELECT 1 AS id) a, (SELECT 2 AS id) b").df()
+    assert frame.to_dict("records") == [{"id": 1, "id_1": 2}]

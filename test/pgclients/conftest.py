@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+import secrets
 import shutil
 import socket
 import subprocess
@@ -14,6 +15,8 @@ from pathlib import Path
 
 import psycopg
 import pytest
+
+TOKEN = secrets.token_hex(20)  # for clients that run as another user
 
 TABLES = r"""
 CREATE TABLE every AS
@@ -52,6 +55,8 @@ def server(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Server]:
     folder = tmp_path_factory.mktemp("files")
     program = os.environ["RAINSQL_PROGRAM"]
     command = [program, "serve", "--listen", "127.0.0.1:0", "--data", str(folder / "store")]
+    (folder / "token").write_text(TOKEN)
+    command += ["--token-file", str(folder / "token")]
     with subprocess.Popen(command, cwd=folder, stderr=subprocess.PIPE, text=True) as process:
         try:
             assert process.stderr

@@ -20,7 +20,7 @@ import psycopg
 import pyarrow as pa
 import pytest
 import sqlalchemy
-from conftest import Server
+from conftest import TOKEN, Server
 
 Compare = Callable[[Callable[[Server], object]], None]
 MOMENT = dt.datetime(2026, 1, 31, 10, 0, 0, 500000)
@@ -159,7 +159,7 @@ def test_postgres_fdw(compare: Compare, postgres: Server) -> None:
             DROP SERVER IF EXISTS remote CASCADE;
             CREATE SERVER remote FOREIGN DATA WRAPPER postgres_fdw
               OPTIONS (host '{at.host}', port '{at.port}', dbname 'rainsql_pg');
-            CREATE USER MAPPING FOR me SERVER remote;
+            CREATE USER MAPPING FOR me SERVER remote OPTIONS (user 'me', password '{TOKEN}');
             CREATE SCHEMA IF NOT EXISTS remote;
             IMPORT FOREIGN SCHEMA public LIMIT TO (lines) FROM SERVER remote INTO remote""",
         )
