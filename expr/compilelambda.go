@@ -20,6 +20,9 @@ func (ev *Evaluator) compileLambda(e *Lambda) (node, error) {
 		list.close()
 		return nil, err
 	}
+	if e.Fn == "list_reduce" {
+		return &reduceNode{list: list, body: body, t: e.T}, nil
+	}
 	alone := len(Columns(e.Body)) == 0 && !readsElement(e.Body, 1) && !Volatile(e.Body)
 	return &lambdaNode{fn: e.Fn, list: list, body: body, t: e.T, places: len(e.Names) == 2, alone: alone}, nil
 }
@@ -35,6 +38,9 @@ func (ev *Evaluator) compileElement(e *Element) (node, error) {
 	want := types.INT
 	if !e.Place {
 		want, _ = ElementType(l.List) // already validated by NewLambda
+		if l.Fn == "list_reduce" {
+			want = ReduceParameter(want)
+		}
 	}
 	if !e.T.Equal(want) || e.Place && len(l.Names) != 2 {
 		return nil, fmt.Errorf("lambda parameter is read as %s but has type %s", e.T, want)

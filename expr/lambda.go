@@ -10,9 +10,10 @@ import (
 )
 
 // A Lambda evaluates Body for each element of List. For list_transform, the results are the
-// elements of the new list. For list_filter, they determine which elements are kept.
+// elements of the new list. For list_filter, they determine which elements are kept. For
+// list_reduce, see ReduceParameter.
 type Lambda struct {
-	Fn         string // list_transform or list_filter
+	Fn         string // list_transform, list_filter or list_reduce
 	List, Body Expr
 	Names      []string // element name and optional index name; for messages and EXPLAIN only
 	T          types.Type
@@ -28,7 +29,7 @@ type Element struct {
 	T     types.Type
 }
 
-// Type returns the type of the resulting list.
+// Type returns the type of the result.
 func (e *Lambda) Type() types.Type { return e.T }
 
 // Type returns the element type, or INT for an index.
@@ -78,6 +79,12 @@ func NewLambda(fn string, list Expr, names []string, body Expr) (Expr, error) {
 		}
 	}
 	l := &Lambda{Fn: f.Name, List: list, Body: body, Names: names, T: types.ListOf(body.Type())}
+	if f.Name == "list_reduce" {
+		l.T = elem
+		if l.Body, err = NewCast(body, elem, false); err != nil {
+			return nil, fmt.Errorf("the lambda of list_reduce must return the type of the elements: %w", err)
+		}
+	}
 	if f.Name == "list_filter" {
 		l.T = types.ListOf(elem)
 		if l.Body, err = coerceToBool(body, "the lambda of "+f.Name); err != nil {

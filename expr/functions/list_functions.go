@@ -215,9 +215,13 @@ func lambdaFunctions() []*Entry {
 		newEntry("list_filter", "keeps the elements for which a lambda returns true; write x -> …, or (x, "+
 			"i) -> … to include the 1-based index", "list_filter([1, 5, 7], x -> x > 4)", "[5,7]").
 			alias("array_filter"),
+		newEntry("list_reduce", "combines the elements from left to right (fold); write (result, x) -> …, or "+
+			"(result, x, i) -> … to include the index; starts with the optional third argument; NULL for an empty list",
+			"list_reduce([1, 2, 3], (a, x) -> a + x)", "6").alias("array_reduce", "reduce").setReplaceable(),
 	}
 	list[0].Signatures = []string{"LIST<T>, lambda -> LIST"}
 	list[1].Signatures = []string{"LIST<T>, lambda -> LIST<T>"}
+	list[2].Signatures = []string{"LIST<T>, lambda -> T", "LIST<T>, lambda, T -> T"}
 	for _, e := range list {
 		e.TakesLambda = true
 	}

@@ -192,6 +192,10 @@ func bitFunctions() []*Entry {
 			intKernel("&", andFast, nil)),
 		newEntry("xor", "bitwise exclusive OR (XOR)", "xor(6, 3)", "5").addOverload("INT, INT -> INT",
 			binaryKernel(intIn, intIn, intOut, func(x, y int64) int64 { return x ^ y })),
+		newEntry("bit_shift_left", "shifts bits to the left; overflow is an error", "bit_shift_left(1, 3)", "8").
+			addFailingOverload("INT, INT -> INT", tryBinaryKernel(intIn, intIn, intOut, shiftLeft)).setReplaceable(),
+		newEntry("bit_shift_right", "shifts bits to the right, keeping the sign", "bit_shift_right(16, 2)", "4").
+			addOverload("INT, INT -> INT", binaryKernel(intIn, intIn, intOut, shiftRight)).setReplaceable(),
 		newEntry("bit_count", "number of bits that are set (population count)", "bit_count(7)", "3").
 			addOverload("INT -> INT",
 				unaryKernel(intIn, intOut, func(x int64) int64 { return int64(bits.OnesCount64(uint64(x))) })),
@@ -207,4 +211,22 @@ func factorial(n int64) (int64, error) {
 		product *= i + 1
 	}
 	return product, nil
+}
+
+func shiftLeft(x, n int64) (int64, error) {
+	if n < 0 {
+		return 0, fmt.Errorf("cannot shift by the negative number %d", n)
+	}
+	if x<<n>>n != x {
+		return 0, errOverflow
+	}
+	return x << n, nil
+}
+
+// shiftRight returns 0 if n is not from 0 to 63, as DuckDB does.
+func shiftRight(x, n int64) int64 {
+	if n < 0 || n > 63 {
+		return 0
+	}
+	return x >> n
 }

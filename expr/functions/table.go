@@ -245,6 +245,8 @@ func Scalars(bind ListAggregateBinder) map[string]*Entry {
 		{"operator", operators()},
 		{"text", textFunctions()},
 		{"text", regexpFunctions()},
+		{"text", []*Entry{similarToEntry()}},
+		{"text", replaceable(textEditingFunctions()...)},
 		{"text", replaceable(base64Functions()...)},
 		{"text", replaceable(networkFunctions()...)},
 		{"number", numberFunctions()},

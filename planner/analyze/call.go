@@ -130,6 +130,9 @@ func (b *exprBinder) bindFunction(c *ast.Call) expr.Expr {
 	if args := b.reorderDateArguments(name, c.Args); args != nil {
 		return b.bindCall(c, c.Name.Text, args...)
 	}
+	if l := reduceLambda(name, c.Args); l != nil {
+		return b.bindReduce(c, l)
+	}
 	if expr.TakesLambda(name) && len(c.Args) == 2 {
 		if l, ok := c.Args[1].(*ast.Lambda); ok {
 			return b.bindLambdaCall(c, l)

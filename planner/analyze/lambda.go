@@ -13,6 +13,9 @@ import (
 type lambdaParameters struct {
 	names []ast.Name
 	elem  types.Type
+	// reduces is set for list_reduce, whose parameters are the result so far, the element and the
+	// index. The index does not count an initial value, which is prepended to the list.
+	reduces, hasInitial bool
 }
 
 // findLambdaParameter resolves name against the parameters of the enclosing lambdas, innermost
@@ -22,6 +25,9 @@ func (b *exprBinder) findLambdaParameter(name string) expr.Expr {
 		p := b.lambdas[len(b.lambdas)-1-depth]
 		for _, same := range []func(a, b string) bool{func(a, b string) bool { return a == b }, strings.EqualFold} {
 			at := slices.IndexFunc(p.names, func(n ast.Name) bool { return same(n.Text, name) })
+			if at >= 0 && p.reduces {
+				return p.reduceParameter(depth, at)
+			}
 			if at >= 0 {
 				e := &expr.Element{Depth: depth, Place: at == 1, Name: p.names[at].Text, T: p.elem}
 				if e.Place {
@@ -59,7 +65,7 @@ func (b *exprBinder) bindLambdaCall(c *ast.Call, l *ast.Lambda) expr.Expr {
 		return nil
 	}
 	inner := *b
-	inner.lambdas = append(slices.Clip(b.lambdas), lambdaParameters{l.Params, elem})
+	inner.lambdas = append(slices.Clip(b.lambdas), lambdaParameters{names: l.Params, elem: elem})
 	body := inner.bind(l.Body)
 	if body == nil {
 		return nil
@@ -79,7 +85,7 @@ func (b *exprBinder) bindLambdaCall(c *ast.Call, l *ast.Lambda) expr.Expr {
 // reportMisplacedLambda reports an error for a lambda where none is accepted.
 func (b *exprBinder) reportMisplacedLambda(l *ast.Lambda) expr.Expr {
 	b.a.errorf(l, "pass the lambda after the list: list_filter(l, x -> x > 1)",
-		"a lambda is only allowed in list_transform and list_filter")
+		"a lambda is only allowed in list_transform, list_filter and list_reduce")
 	return nil
 }
 
