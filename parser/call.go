@@ -14,7 +14,7 @@ func (c *cursor) call(name ast.Name) ast.Expr {
 	open := c.peek().Pos
 	c.expectOp("(", "after "+name.Text)
 	switch {
-	case c.isOp("*"):
+	case c.isOp("*") && !c.startsUnpacking() && !strings.EqualFold(name.Text, "columns"):
 		c.next()
 		f.Star = true
 	case c.isOp(")"):
@@ -42,14 +42,17 @@ func (c *cursor) call(name ast.Name) ast.Expr {
 	c.rejectSQLClause(name.Text)
 	c.expectClose(")", "to end the arguments of "+name.Text, open)
 	f.Brackets = c.span(open)
-	c.parseNullTreatment(f)
+	// In lag(f(x) IGNORE NULLS) OVER (…), the words belong to the enclosing call.
+	if c.peekAt(2).Value != ")" || lex.WordOf(c.peekAt(3)) != "OVER" || keepsNulls[strings.ToLower(name.Text)] {
+		c.parseNullTreatment(f)
+	}
 	if c.isWord("WITHIN") && strings.EqualFold(c.peek2().Value, "GROUP") {
 		c.withinGroup(f)
 	}
 	if c.isWord("FILTER") && c.filterFollows() {
 		c.next()
 		c.next()
-		c.next()
+		c.acceptWord("WHERE")
 		f.Filter = c.operand(precOr, "after FILTER (WHERE")
 		c.expectOp(")", "to end FILTER (WHERE …")
 	}
@@ -61,8 +64,8 @@ func (c *cursor) call(name ast.Name) ast.Expr {
 }
 
 // sqlArguments parses the SQL forms in which keywords separate the arguments: substring(x FROM 2
-// FOR 3), position(x IN y) and trim(BOTH 'x' FROM y). For any other argument list, it consumes
-// nothing and returns false.
+// FOR 3), overlay(x PLACING y FROM 2 FOR 3), position(x IN y) and trim(BOTH 'x' FROM y). For any
+// other argument list, it consumes nothing and returns false.
 func (c *cursor) sqlArguments(f *ast.Call) bool {
 	at, end, name := c.lex.MakeCheckpoint(), c.end, f.Name
 	ok := false
@@ -80,6 +83,15 @@ func (c *cursor) sqlArguments(f *ast.Call) bool {
 				f.Args = append(f.Args, &ast.NumberLit{Span: c.span(name.Pos), Text: "1"})
 			}
 			f.Args = append(f.Args, c.operand(precOr, "after "+word))
+		}
+	case "overlay":
+		f.Args = []ast.Expr{c.operand(precOr, "in the arguments of overlay")}
+		if ok = c.acceptWord("PLACING"); ok {
+			f.Args = append(f.Args, c.operand(precOr, "after PLACING"))
+			c.expectWord("FROM", "in overlay")
+			if f.Args = append(f.Args, c.operand(precOr, "after FROM")); c.acceptWord("FOR") {
+				f.Args = append(f.Args, c.operand(precOr, "after FOR"))
+			}
 		}
 	case "position":
 		x := c.operand(precConcat, "in the arguments of position")
@@ -110,6 +122,9 @@ func (c *cursor) sqlArguments(f *ast.Call) bool {
 	return ok
 }
 
+// keepsNulls lists the aggregates whose result IGNORE NULLS changes.
+var keepsNulls = map[string]bool{"first": true, "last": true, "arbitrary": true, "list": true, "array_agg": true}
+
 // parseNullTreatment parses an optional IGNORE NULLS or RESPECT NULLS, which may appear inside or
 // after the argument list.
 func (c *cursor) parseNullTreatment(f *ast.Call) {
@@ -129,7 +144,7 @@ func (c *cursor) rejectSQLClause(function string) {
 }
 
 // filterFollows reports whether the next tokens are an aggregate's FILTER (WHERE …) clause rather
-// than the verb FILTER (…).
+// than the verb FILTER (…). WHERE is optional in an SQL select list, where no verb can follow.
 func (c *cursor) filterFollows() bool {
 	at := c.lex.MakeCheckpoint()
 	defer c.lex.LoadCheckpoint(at)
@@ -137,14 +152,19 @@ func (c *cursor) filterFollows() bool {
 	if t := c.lex.Next(); t.Value != "(" {
 		return false
 	}
-	return lex.WordOf(*c.lex.Peek()) == "WHERE"
+	return c.inItems || lex.WordOf(*c.lex.Peek()) == "WHERE"
 }
 
 func (c *cursor) sortKeys() []*ast.SortKey {
 	var keys []*ast.SortKey
 	for first := true; first || c.acceptOp(","); first = false {
 		start := c.peek().Pos
-		k := &ast.SortKey{Expr: c.operand(precOr, "in ORDER BY")}
+		k := &ast.SortKey{}
+		if c.startsStar() {
+			k.Expr = c.star(true)
+		} else {
+			k.Expr = c.operand(precOr, "in ORDER BY")
+		}
 		for _, dir := range []string{"ASC", "DESC"} {
 			if k.Dir == "" && c.acceptWord(dir) {
 				k.Dir = dir
@@ -207,8 +227,27 @@ func (c *cursor) frame() *ast.Frame {
 	} else {
 		f.Start = c.bound()
 	}
+	if c.acceptWord("EXCLUDE") {
+		f.Exclude = c.exclusion()
+	}
 	f.Span = c.span(start)
 	return f
+}
+
+// exclusion parses the words after EXCLUDE in a frame. It returns "" for NO OTHERS.
+func (c *cursor) exclusion() string {
+	switch {
+	case c.acceptWord("CURRENT"):
+		c.expectWord("ROW", "after EXCLUDE CURRENT")
+		return "CURRENT ROW"
+	case c.isWord("GROUP"), c.isWord("TIES"):
+		return strings.ToUpper(c.next().Value)
+	case c.acceptWord("NO"):
+		c.expectWord("OTHERS", "after EXCLUDE NO")
+	default:
+		c.fail("expected CURRENT ROW, GROUP, TIES or NO OTHERS after EXCLUDE, found %s", describe(*c.peek()))
+	}
+	return ""
 }
 
 func (c *cursor) bound() *ast.Bound {

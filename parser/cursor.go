@@ -25,6 +25,7 @@ type cursor struct {
 	selected    []*ast.Item    // select list of the query whose FROM is being parsed
 	unitlessEnd lexer.Position // end of the last INTERVAL literal that had no unit
 	inMatch     bool           // inside MATCH_RECOGNIZE, which allows RUNNING, FINAL and count(v.*)
+	inItems     bool           // inside an SQL select list, where FILTER cannot be a verb
 }
 
 // syntaxPanic unwinds the parser to runGrammar with a syntax error. If the error were returned
@@ -62,6 +63,16 @@ func (c *cursor) peek2() lexer.Token {
 	t := *c.lex.Peek()
 	c.lex.LoadCheckpoint(at)
 	return t
+}
+
+// peekAt returns the token that follows the next n tokens without consuming any.
+func (c *cursor) peekAt(n int) lexer.Token {
+	at := c.lex.MakeCheckpoint()
+	defer c.lex.LoadCheckpoint(at)
+	for range n {
+		c.lex.Next()
+	}
+	return *c.lex.Peek()
 }
 
 func (c *cursor) isOp(op string) bool {

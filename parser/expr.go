@@ -1,6 +1,7 @@
 package parser
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/alecthomas/participle/v2"
@@ -39,7 +40,8 @@ var binaryPrec = map[string]int{
 	">": precCompare, ">=": precCompare, "~": precCompare, "!~": precCompare,
 	"||": precConcat, "&": precConcat, "->": precUnary, "->>": precUnary, "+": precAdd, "-": precAdd, "*": precMul,
 	"/": precMul, "//": precMul, "%": precMul, "^": precPower,
-	"&&": precConcat, "@>": precConcat, "<@": precConcat,
+	"&&": precConcat, "@>": precConcat, "<@": precConcat, "^@": precConcat, "#>": precConcat, "#>>": precConcat,
+	"?": precConcat, "<<": precConcat, ">>": precConcat, "**": precPower,
 }
 
 // startsExpr reports whether t can start an expression.
@@ -89,17 +91,24 @@ func (c *cursor) expr(min int) ast.Expr {
 		}
 		t := *c.peek()
 		if t.Type == lex.Op {
+			shift := c.shiftOperator()
+			t.Value = cmp.Or(shift, t.Value)
 			prec, ok := binaryPrec[t.Value]
 			if !ok || prec < min {
 				return x
 			}
 			c.rejectChained(&compared, prec, t)
 			c.checkChainLength(chain, MaxNesting)
-			c.next()
+			if c.next(); shift != "" {
+				c.next()
+			}
 			x = c.binary(start, x, normalOp(t.Value), t, prec+1)
 			continue
 		}
 		switch word := lex.WordOf(t); {
+		case min <= precCompare && c.wordOperator() != "":
+			c.rejectChained(&compared, precCompare, t)
+			x = c.wordComparison(start, x, c.wordOperator())
 		case min <= precCompare && c.isNearestNext():
 			c.rejectChained(&compared, precCompare, t)
 			c.next()
@@ -241,12 +250,12 @@ func (c *cursor) comparison(start lexer.Position, x ast.Expr) ast.Expr {
 			y := c.operand(precConcat, "after "+op)
 			return &ast.Binary{Span: c.span(start), Op: op, OpAt: opAt, X: x, Y: y}
 		}
-		for _, what := range []string{"NULL", "TRUE", "FALSE"} {
+		for _, what := range []string{"NULL", "TRUE", "FALSE", "UNKNOWN"} {
 			if c.acceptWord(what) {
 				return &ast.Is{Span: c.span(start), X: x, What: what, Not: not}
 			}
 		}
-		c.fail("expected NULL, TRUE, FALSE or DISTINCT FROM after IS, found %s", describe(*c.peek()))
+		c.fail("expected NULL, TRUE, FALSE, UNKNOWN or DISTINCT FROM after IS, found %s", describe(*c.peek()))
 	case "BETWEEN":
 		lo := c.operand(precConcat, "after BETWEEN")
 		c.expectWord("AND", "after the lower bound of BETWEEN")
@@ -264,9 +273,9 @@ func (c *cursor) comparison(start lexer.Position, x ast.Expr) ast.Expr {
 			q.Span = c.span(start)
 			return q
 		}
-		if t := *c.peek(); t.Type == lex.Ident {
-			hint := "list_contains(" + t.Value + ", x) searches a list; IN (FROM " + t.Value + ") searches a table"
-			panic(syntaxPanic{diagAt(t.Pos, after(t), `expected "(" after IN, found `+describe(t), hint)})
+		if c.isOp("[") || isName(*c.peek()) {
+			y := c.operand(precConcat, "after IN")
+			return &ast.Binary{Span: c.span(start), Op: negated(word, not), OpAt: opAt, X: x, Y: y}
 		}
 		c.expectOp("(", "after IN")
 		if c.startsQuery() {
@@ -288,22 +297,21 @@ func (c *cursor) comparison(start lexer.Position, x ast.Expr) ast.Expr {
 			})
 		}
 	}
-	op := word
-	if not {
-		op = "NOT " + word
-	}
-	y := c.operand(precConcat, "after "+word)
-	var escape ast.Expr
-	if c.isWord("ESCAPE") && startsExpr(c.peek2()) {
-		c.next()
-		escape = c.operand(precConcat, "after ESCAPE")
-	}
-	return &ast.Binary{Span: c.span(start), Op: op, OpAt: opAt, X: x, Y: y, Escape: escape}
+	y, escape := c.operand(precConcat, "after "+word), c.escape()
+	return &ast.Binary{Span: c.span(start), Op: negated(word, not), OpAt: opAt, X: x, Y: y, Escape: escape}
 }
 
+func negated(op string, not bool) string {
+	if not {
+		return "NOT " + op
+	}
+	return op
+}
+
+// list parses comma-separated expressions. A trailing comma is allowed before a closing bracket.
 func (c *cursor) list(where string) []ast.Expr {
 	list := []ast.Expr{c.operand(precOr, where)}
-	for c.acceptOp(",") {
+	for c.acceptOp(",") && !c.isOp(")") && !c.isOp("]") {
 		list = append(list, c.operand(precOr, where))
 	}
 	return list
@@ -362,7 +370,7 @@ func (c *cursor) subscript(start, open lexer.Position, x ast.Expr) ast.Expr {
 	}
 }
 
-// postfix parses the postfix operators .name, [i] and ::TYPE.
+// postfix parses the postfix operators .name, .f(…), [i] and ::TYPE.
 func (c *cursor) postfix(start lexer.Position, x ast.Expr) ast.Expr {
 	for n := 0; ; n++ {
 		if n > MaxNesting {
@@ -375,10 +383,14 @@ func (c *cursor) postfix(start lexer.Position, x ast.Expr) ast.Expr {
 			}
 			c.next()
 			name := c.name(true, "a name after the dot")
-			if schema, ok := x.(*ast.Ref); ok && c.isOp("(") {
+			if c.isOp("(") {
 				call := c.call(name).(*ast.Call)
-				call.Schema, call.Span = &schema.Name, c.span(start)
-				x = call
+				if schema, ok := x.(*ast.Ref); ok {
+					call.Schema = &schema.Name
+				} else {
+					call.Method, call.Args = true, append([]ast.Expr{x}, call.Args...)
+				}
+				call.Span, x = c.span(start), call
 				continue
 			}
 			x = &ast.Field{Span: c.span(start), X: x, Name: name}

@@ -23,7 +23,7 @@ func (c *cursor) sources(pipe *ast.Pipeline, items []*ast.Item) {
 			c.next()
 			c.next()
 		}
-		if c.isWord("UNNEST") {
+		if c.isWord("UNNEST") && !c.unnestsSeveralLists() {
 			pipe.Verbs = append(append(pipe.Verbs, c.unnest(start)), c.joins()...)
 			continue
 		}
@@ -64,7 +64,7 @@ func (c *cursor) asSubquery(start lexer.Position, s *ast.Source, verbs ...ast.Ve
 // must then be a verb that applies after the SELECT.
 func (c *cursor) pivot() ast.Verb {
 	word := strings.ToUpper(c.peek().Value)
-	if !c.isWord("PIVOT") && !c.isWord("UNPIVOT") || c.peek2().Value != "(" {
+	if !c.isWord("PIVOT") && !c.isWord("UNPIVOT") || c.peek2().Value != "(" && !c.hasNullsOption() {
 		return nil
 	}
 	at := c.lex.MakeCheckpoint()
@@ -102,13 +102,103 @@ func columnName(e ast.Expr) string {
 
 // joins parses the joins that follow a source.
 func (c *cursor) joins() (list []ast.Verb) {
-	for {
-		j := c.join()
-		if j == nil {
+	for nested := 0; ; {
+		if j := c.join(); j != nil {
+			list = append(list, j)
+			continue
+		}
+		at := len(list) - 1
+		for at >= 0 && c.startsJoinCondition() && !lacksCondition(list[at]) {
+			at--
+		}
+		if at < 0 || !c.startsJoinCondition() {
 			return list
 		}
-		list = append(list, j)
+		// In a JOIN b JOIN c ON x ON y, the right side of the first join is b JOIN c ON x.
+		if nested++; nested > MaxNesting {
+			c.tooDeep()
+		}
+		j := list[at].(*ast.Join)
+		j.Source, list = c.asSubquery(j.Source.Pos, j.Source, slices.Clone(list[at+1:])...), list[:at+1]
+		c.joinCondition(j)
 	}
+}
+
+func lacksCondition(v ast.Verb) bool {
+	j, ok := v.(*ast.Join)
+	return ok && j.Kind != "CROSS" && !j.Natural && j.On == nil && j.Using == nil
+}
+
+// startsJoinCondition reports whether ON or USING follows, other than in USING SAMPLE or in the ON
+// CONFLICT clause of an INSERT.
+func (c *cursor) startsJoinCondition() bool {
+	if c.isWord("ON") {
+		next := c.peekAt(2)
+		return !strings.EqualFold(c.peek2().Value, "CONFLICT") || next.Value != "(" && !strings.EqualFold(next.Value, "DO")
+	}
+	return c.isWord("USING") && !c.startsUsingSample()
+}
+
+// joinCondition parses the optional ON or USING clause that ends j.
+func (c *cursor) joinCondition(j *ast.Join) {
+	if c.startsJoinCondition() {
+		if lex.WordOf(*c.next()) == "ON" {
+			j.On = c.operand(precOr, "after ON")
+		} else {
+			j.Using = c.columnNames()
+		}
+	}
+	j.EndPos = c.end
+}
+
+// only parses the word ONLY before a table name, or returns nil.
+func (c *cursor) only() *ast.Name {
+	name := c.peek2()
+	if _, verb := verbAt(name, c.peekAt(2)); !c.isWord("ONLY") || !isName(name) || verb != nil ||
+		slices.Contains(clauseWords, strings.ToUpper(name.Value)) {
+		return nil
+	}
+	only := c.name(false, "a name")
+	return &only
+}
+
+func (c *cursor) callsUnnest() bool { return c.isWord("UNNEST") && c.peek2().Value == "(" }
+
+// unnestsSeveralLists reports whether the next tokens are UNNEST(a, b), which is parsed as a table
+// function.
+func (c *cursor) unnestsSeveralLists() bool {
+	at := c.lex.MakeCheckpoint()
+	defer c.lex.LoadCheckpoint(at)
+	c.lex.Next()
+	return c.isOp("(") && !c.parenthesizesQuery() && c.isKeySet()
+}
+
+func (c *cursor) parenthesizesQuery() bool {
+	at := c.lex.MakeCheckpoint()
+	defer c.lex.LoadCheckpoint(at)
+	c.lex.Next()
+	return c.startsBareQuery()
+}
+
+// unnestHasCondition reports whether the UNNEST(…) at the next token, and its alias, are followed
+// by a join condition other than ON TRUE.
+func (c *cursor) unnestHasCondition() bool {
+	at := c.lex.MakeCheckpoint()
+	defer c.lex.LoadCheckpoint(at)
+	c.lex.Next()
+	for depth := 0; depth > 0 || c.isOp("(") || isName(*c.peek()) || c.isWord("AS"); {
+		switch t := *c.lex.Next(); {
+		case t.EOF():
+			return false
+		case isOperator(t, "("):
+			depth++
+		case isOperator(t, ")"):
+			depth--
+		}
+	}
+	next := c.peekAt(2)
+	return c.startsJoinCondition() &&
+		(lex.WordOf(c.peek2()) != "TRUE" || lex.WordOf(next) == "AND" || lex.WordOf(next) == "OR" || binaryFollows(next))
 }
 
 // dependsOnLeftSide reports whether v is a join whose result depends on whether its left side
@@ -176,6 +266,10 @@ func (c *cursor) columnNames() (list []*ast.Name) {
 	open := c.peek().Pos
 	c.expectOp("(", "before the column list")
 	for first := true; first || c.acceptOp(","); first = false {
+		if c.peek().Type == lex.String {
+			list = append(list, c.aliasName(true))
+			continue
+		}
 		n := c.name(true, "a column")
 		list = append(list, &n)
 	}
@@ -249,15 +343,19 @@ func (c *cursor) join() ast.Verb {
 		})
 	}
 	j.Asof = c.acceptWord("ASOF")
-	if j.Asof && c.acceptWord("LEFT") {
-		j.Kind = "LEFT"
+	for _, kind := range []string{"INNER", "LEFT", "SEMI", "ANTI"} {
+		if j.Asof && j.Kind == "" && c.acceptWord(kind) {
+			j.Kind = kind
+			c.acceptWord("OUTER")
+		}
 	}
 	if !c.acceptWord("JOIN") {
 		c.lex.LoadCheckpoint(at)
 		return nil
 	}
 	j.Lateral = c.acceptWord("LATERAL")
-	if c.isWord("UNNEST") && (j.Kind == "" || j.Kind == "CROSS" || j.Kind == "INNER") {
+	if c.isWord("UNNEST") && (j.Kind == "" || j.Kind == "CROSS" || j.Kind == "INNER") &&
+		!c.unnestsSeveralLists() && !c.unnestHasCondition() {
 		u := c.unnest(start)
 		if c.acceptWord("ON") && !c.acceptWord("TRUE") {
 			c.fail("expected TRUE after JOIN UNNEST … ON, found %s", describe(*c.peek()))
@@ -265,12 +363,7 @@ func (c *cursor) join() ast.Verb {
 		u.EndPos = c.end
 		return u
 	}
-	j.Source = c.source()
-	if c.acceptWord("ON") {
-		j.On = c.operand(precOr, "after ON")
-	} else if c.acceptWord("USING") {
-		j.Using = c.columnNames()
-	}
-	j.Span = c.span(start)
+	j.Pos, j.Source = start, c.source()
+	c.joinCondition(j)
 	return j
 }

@@ -39,6 +39,9 @@ func init() {
 	ast.Productions.Name = parseName
 	ast.Productions.Text = parseText
 	ast.Productions.Event = parseEventTime
+	ast.Productions.Star = parseStar
+	softVerbs["PIVOT"] = withFullForm(pivotRule, (*cursor).pivotClause)
+	softVerbs["UNPIVOT"] = withFullForm(unpivotRule, (*cursor).unpivotClause)
 	for _, word := range []string{"UNION", "INTERSECT", "EXCEPT"} {
 		verbs[word] = setOpRule
 	}
@@ -124,7 +127,6 @@ var (
 	unpivotRule   = bracketed(rule[ast.Unpivot](), func(v *ast.Unpivot) *ast.Span { return &v.Span })
 	sampleRule    = bracketed(rule[ast.Sample](), func(v *ast.Sample) *ast.Span { return &v.Span }, "BERNOULLI",
 		"SYSTEM", "RESERVOIR")
-	starRule    = rule[ast.Star]()
 	unnestRule  = verbRule[ast.Unnest]()
 	teeRule     = verbRule[ast.Tee]()
 	asRule      = verbRule[ast.As]()
@@ -160,7 +162,7 @@ var verbs = map[string]verbParser{
 // softVerbs are the verbs whose keywords are not reserved. They are recognized only where a verb
 // can start and are ordinary names everywhere else.
 var softVerbs = map[string]verbParser{
-	"PIVOT": pivotRule, "UNPIVOT": unpivotRule, "SAMPLE": sampleRule, "TABLESAMPLE": sampleRule,
+	"SAMPLE": sampleRule, "TABLESAMPLE": sampleRule,
 	"ASOF": joinRule, "EVENT": eventRule, "HAVING": filterRule, "QUALIFY": filterRule,
 }
 
@@ -171,6 +173,8 @@ func verbAt(t, ahead lexer.Token) (string, verbParser) {
 		return word, changesRule
 	} else if word == "EMIT" && (lex.WordOf(ahead) == "ON" || strings.EqualFold(ahead.Value, "EVERY")) {
 		return word, emitRule
+	} else if word == "USING" && strings.EqualFold(ahead.Value, "SAMPLE") {
+		return "SAMPLE", usingSampleRule
 	} else if word != "" {
 		return word, verbs[word]
 	}
@@ -181,7 +185,7 @@ func verbAt(t, ahead lexer.Token) (string, verbParser) {
 	follows := startsExpr(ahead) // if no expression follows, t is an alias without AS
 	switch next := lex.WordOf(ahead); word {
 	case "ASOF":
-		follows = next == "JOIN" || next == "LEFT" || next == "INNER"
+		follows = next == "JOIN" || next == "LEFT" || next == "INNER" || next == "SEMI" || next == "ANTI"
 	case "EVENT":
 		follows = strings.EqualFold(ahead.Value, "TIME")
 	case "MATCH_RECOGNIZE":
@@ -239,7 +243,7 @@ func naturalRule(l *lexer.PeekingLexer) (ast.Verb, error) {
 	return nil, nil
 }
 
-// fetchRule parses FETCH FIRST n ROWS ONLY.
+// fetchRule parses FETCH FIRST n ROWS, followed by ONLY or WITH TIES.
 func fetchRule(l *lexer.PeekingLexer) (ast.Verb, error) {
 	c := &cursor{lex: l}
 	v := &ast.Limit{}
@@ -251,7 +255,11 @@ func fetchRule(l *lexer.PeekingLexer) (ast.Verb, error) {
 	if !c.acceptWord("ROWS") {
 		c.expectWord("ROW", "in FETCH FIRST")
 	}
-	c.expectWord("ONLY", "to end FETCH FIRST")
+	if v.WithTies = c.acceptWord("WITH"); v.WithTies {
+		c.expectWord("TIES", "after WITH")
+	} else {
+		c.expectWord("ONLY", "to end FETCH FIRST")
+	}
 	if c.acceptWord("OFFSET") { // OFFSET applies first even when written last
 		v.Offset = c.operand(precOr, "after OFFSET")
 		if !c.acceptWord("ROWS") {
@@ -265,7 +273,8 @@ func fetchRule(l *lexer.PeekingLexer) (ast.Verb, error) {
 func parseName(l *lexer.PeekingLexer, to *ast.Name) error {
 	c := &cursor{lex: l}
 	t := *c.peek()
-	if (c.isWord("NULL") || c.isWord("GROUP")) && c.peek2().Value == "=" { // an option name, as in null = 'NA'
+	isOption := (c.isWord("NULL") || c.isWord("GROUP")) && c.peek2().Value == "=" // as in null = 'NA'
+	if isOption || c.callsUnnest() {
 		c.next()
 		*to = ast.Name{Span: c.span(t.Pos), Text: t.Value}
 		return nil

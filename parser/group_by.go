@@ -14,7 +14,7 @@ func (c *cursor) groupBy() *ast.GroupBy {
 	g := &ast.GroupBy{}
 	start := c.next().Pos
 	c.expectWord("BY", "after GROUP")
-	if c.isWord("ALL") && !startsExpr(c.peek2()) && c.peek2().Value != "," {
+	if c.isWord("ALL") && !startsExpr(c.peek2()) && c.peek2().Value != "," || c.isOp("*") {
 		c.next()
 		g.All = true
 	} else {
@@ -25,10 +25,16 @@ func (c *cursor) groupBy() *ast.GroupBy {
 }
 
 func (c *cursor) groupingKeys() (keys []*ast.GroupingKey) {
-	for first := true; first || c.acceptOp(","); first = false {
+	for first := true; first || c.acceptOp(",") && !c.endsGroupBy(); first = false {
 		keys = append(keys, c.groupingKey())
 	}
 	return keys
+}
+
+// endsGroupBy reports whether the list of keys ends at the next token, after a trailing comma.
+func (c *cursor) endsGroupBy() bool {
+	return endOfPipeline(c) || c.isWord("ORDER") && lex.WordOf(c.peek2()) == "BY" ||
+		c.isWord("LIMIT") && c.peek2().Type == lex.Number
 }
 
 func (c *cursor) groupingKey() *ast.GroupingKey {
@@ -47,6 +53,12 @@ func (c *cursor) groupingKey() *ast.GroupingKey {
 	default:
 		k.Expr = ast.Unparen(c.operand(precOr, "in GROUP BY"))
 		k.Span = c.span(start.Pos)
+		if row, ok := k.Expr.(*ast.Row); ok { // a set in redundant parentheses
+			k.Kind, k.Expr = "SET", nil
+			for _, item := range row.Items {
+				k.Parts = append(k.Parts, &ast.GroupingKey{Span: row.Span, Expr: ast.Unparen(item)})
+			}
+		}
 		return k
 	}
 	open := c.peek().Pos

@@ -16,11 +16,18 @@ var overElements = []string{
 	"list_transform", "array_transform", "list_apply", "array_apply", "apply", "list_filter", "array_filter", "filter",
 }
 
-// arguments parses the arguments of a function call. Each is an expression or a lambda.
+// arguments parses the arguments of a function call. Each is an expression, a lambda, a named
+// argument or a star.
 func (c *cursor) arguments(function string) []ast.Expr {
 	var list []ast.Expr
 	for first := true; first || c.acceptOp(","); first = false {
-		if l := c.lambda(len(list) == 1 && slices.Contains(overElements, strings.ToLower(function))); l != nil {
+		if ahead := c.peek2(); isOperator(ahead, ":=") || isOperator(ahead, "=>") {
+			name := c.name(true, "the name of a parameter")
+			value := c.operand(precOr, "after "+c.next().Value)
+			list = append(list, &ast.NamedArgument{Span: c.span(name.Pos), Name: name, Value: value})
+		} else if star := c.starArgument(function); star != nil {
+			list = append(list, star)
+		} else if l := c.lambda(len(list) == 1 && slices.Contains(overElements, strings.ToLower(function))); l != nil {
 			list = append(list, l)
 		} else {
 			list = append(list, c.operand(precOr, "in the arguments of "+function))

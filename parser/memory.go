@@ -62,6 +62,8 @@ func MemoryEstimate(src string) int64 {
 			}
 		case c == '\'', c == '"', c == '`':
 			n, node = lengthThrough(rest, 1, rest[:1]), nameBytes
+		case c == '$' && strings.HasPrefix(strings.TrimLeftFunc(rest[1:], isWordRune), "$"):
+			n, node = lex.DollarQuotedLen(rest), nameBytes
 		case strings.HasPrefix(rest, "--"):
 			n = lengthThrough(rest, 2, "\n")
 		case strings.HasPrefix(rest, "/*"):
@@ -85,6 +87,8 @@ func MemoryEstimate(src string) int64 {
 	}
 	return total
 }
+
+func isWordRune(r rune) bool { return r < 0x80 && isWordByte(byte(r)) }
 
 func isWordByte(c byte) bool {
 	return c == '_' || c >= '0' && c <= '9' || c|0x20 >= 'a' && c|0x20 <= 'z'

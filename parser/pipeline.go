@@ -21,6 +21,8 @@ func startsPipeline(t lexer.Token) bool {
 func (c *cursor) pipeline() *ast.Pipeline {
 	c.enter()
 	defer c.leave()
+	defer func(inItems bool) { c.inItems = inItems }(c.inItems)
+	c.inItems = false
 	p := &statementParser{}
 	pipe := &ast.Pipeline{}
 	if !p.pipeline(c, pipe) {
@@ -42,11 +44,11 @@ func (p *statementParser) pipeline(c *cursor, pipe *ast.Pipeline) bool {
 	case c.isWord("FROM"), c.isWord("TABLE"):
 		c.next()
 		p.run(c, "FROM", func() (err error) {
-			pipe.From, err = parseSource(c)
+			pipe.From, err = parsePipelineSource(c)
 			for err == nil && c.isOp(",") {
 				start := c.next().Pos
 				j := &ast.Join{Kind: "CROSS"}
-				if j.Source, err = parseSource(c); err == nil {
+				if j.Source, err = parsePipelineSource(c); err == nil {
 					j.Span = ast.Span{Pos: start, EndPos: j.Source.EndPos}
 					pipe.Verbs = append(pipe.Verbs, j)
 				}
@@ -57,6 +59,8 @@ func (p *statementParser) pipeline(c *cursor, pipe *ast.Pipeline) bool {
 		p.run(c, "SELECT", func() error { c.selectQuery(pipe); return nil })
 	case c.isWord("SELECT") && lex.WordOf(c.peek2()) != "USING":
 		p.run(c, "SELECT", func() error { pipe.Verbs = append(pipe.Verbs, c.selectWithoutFrom(false)); return nil })
+	case c.startsReshape():
+		p.run(c, "PIVOT", func() error { c.reshapeStatement(pipe); return nil })
 	case c.isWord("VALUES"):
 		p.run(c, "VALUES", func() error { pipe.Verbs = append(pipe.Verbs, c.values()); return nil })
 	case c.isOp("("):
@@ -72,10 +76,46 @@ func (p *statementParser) pipeline(c *cursor, pipe *ast.Pipeline) bool {
 	return len(p.diags) == before
 }
 
+// parsePipelineSource parses a source after a leading FROM, and an alias without AS if there is
+// one.
+func parsePipelineSource(c *cursor) (*ast.Source, error) {
+	s, err := parseSource(c)
+	if err == nil && s.Alias == nil && (c.isWord("AS") || c.isBareAlias()) {
+		c.sourceAlias(s)
+	}
+	return s, err
+}
+
+// isBareAlias reports whether the next token, after the source of a pipeline, is an alias rather
+// than a misspelled or unsupported verb.
+func (c *cursor) isBareAlias() bool {
+	t, ahead := *c.peek(), c.peek2()
+	word := strings.ToUpper(t.Value)
+	if _, unsupported := sqlVerbs[word]; !isName(t) || unsupported || c.atVerb() || word == "OUTER" {
+		return false
+	}
+	switch {
+	case isOperator(ahead, "("): // a column list
+		if !isName(c.peekAt(2)) || c.peekAt(3).Value != "," && c.peekAt(3).Value != ")" {
+			return false
+		}
+	case !isOperator(ahead, ",") && verbs[lex.WordOf(ahead)] == nil:
+		return false
+	}
+	at, end := c.lex.MakeCheckpoint(), c.end
+	defer func() { c.lex.LoadCheckpoint(at); c.end = end }()
+	return suggest.Nearest(word, Verbs()) == "" && c.distinctSynonymError() == nil
+}
+
 func parseSource(c *cursor) (*ast.Source, error) {
+	if c.isWord("VALUES") && c.peek2().Value == "(" {
+		values := c.values()
+		return &ast.Source{Span: values.Span, Sub: &ast.Pipeline{Span: values.Span, Verbs: []ast.Verb{values}}}, nil
+	}
+	only := c.only()
 	t := *c.peek()
 	if t.Type == lex.Op && t.Value != "(" || t.EOF() || t.Type == lex.Number || t.Type == lex.Unit ||
-		lex.WordOf(t) != "" {
+		lex.WordOf(t) != "" && !c.callsUnnest() {
 		panic(syntaxPanic{
 			diagAt(t.Pos, after(t), fmt.Sprintf("expected %s after FROM, found %s", aSource, describe(t)),
 				sourceHint(t)).expecting(expectedConstruct).needingQuotes(true),
@@ -86,6 +126,9 @@ func parseSource(c *cursor) (*ast.Source, error) {
 	s, err := sourceRule(c.lex)
 	if normalizeSource(s); err == nil {
 		unreadRejects(c, s, start)
+		if s.Only = only; only != nil {
+			s.Pos = only.Pos
+		}
 	}
 	return s, err
 }
@@ -204,6 +247,9 @@ func (p *statementParser) verb(c *cursor, pipe *ast.Pipeline, first bool) {
 	}
 	if (word == "TRANSFORM" || word == "SELECT") && lex.WordOf(c.peek2()) == "USING" {
 		parse = execRule
+	}
+	if word == "CROSS" && lex.WordOf(c.peek2()) == "JOIN" && lex.WordOf(c.peekAt(2)) == "UNNEST" {
+		parse = func(*lexer.PeekingLexer) (ast.Verb, error) { return c.join(), nil }
 	}
 	if d := c.sqlPrefix(word); d != nil {
 		p.run(c, word, func() error { panic(syntaxPanic{d}) })

@@ -141,7 +141,11 @@ func (c *cursor) isLongTypeOfText(ahead lexer.Token) bool {
 // that case is left for the analyzer to resolve.
 func (c *cursor) arrayLiteral(t lexer.Token) ast.Expr {
 	name := c.name(false, "a name")
-	list := c.listLit().(*ast.ListLit)
+	x := c.listLit()
+	list, ok := x.(*ast.ListLit)
+	if !ok { // a comprehension
+		return x
+	}
 	if len(list.Items) == 1 {
 		return &ast.Index{Span: c.span(t.Pos), X: &ast.Ref{Span: name.Span, Name: name}, I: list.Items[0]}
 	}

@@ -183,6 +183,9 @@ func (c *cursor) listLit() ast.Expr {
 	if !c.isOp("]") {
 		l.Items = c.list("in the list")
 	}
+	if len(l.Items) == 1 && c.isWord("FOR") {
+		return c.comprehension(start, l.Items[0])
+	}
 	c.expectClose("]", "to end the list", start)
 	l.Span = c.span(start)
 	return l
@@ -191,7 +194,7 @@ func (c *cursor) listLit() ast.Expr {
 func (c *cursor) structLit() ast.Expr {
 	s := &ast.StructLit{}
 	start := c.next().Pos
-	for first := true; !c.isOp("}") && (first || c.acceptOp(",")); first = false {
+	for first := true; (first || c.acceptOp(",")) && !c.isOp("}"); first = false {
 		if t := *c.peek(); t.Type == lex.String {
 			c.next()
 			s.Names = append(s.Names, ast.Name{Span: c.span(t.Pos), Text: lex.Unquote(t.Value), Quoted: true})

@@ -17,7 +17,7 @@ func (c *cursor) startsQuery() bool { return c.startsBareQuery() || c.startsNest
 func (c *cursor) startsBareQuery() bool {
 	t := *c.peek()
 	switch {
-	case startsPipeline(t):
+	case startsPipeline(t), c.startsReshape():
 		return true
 	case t.Type == lex.Ident && strings.EqualFold(t.Value, "VALUES"):
 		return c.peek2().Value == "("
@@ -65,6 +65,9 @@ func (c *cursor) isSQLSelect() bool {
 	at := c.lex.MakeCheckpoint()
 	defer c.lex.LoadCheckpoint(at)
 	c.lex.Next()
+	if c.isWord("DISTINCT") && lex.WordOf(c.peek2()) == "ON" { // the verb has no such clause
+		return true
+	}
 	before := lexer.Token{}
 	for depth := 0; ; {
 		t := *c.lex.Next()
@@ -92,7 +95,7 @@ func (c *cursor) isSQLSelect() bool {
 			// Here UNNEST must be the function rather than the verb, because FROM cannot follow the
 			// UNNEST verb.
 		case verbs[word] != nil && word != "LEFT" && word != "RIGHT" && word != "AS" && word != "DISTINCT" &&
-			word != "FILTER":
+			word != "FILTER" && word != "RENAME":
 			return false
 		}
 		before = t
@@ -118,11 +121,15 @@ func (c *cursor) selectBlock(pipe *ast.Pipeline) {
 	} else if c.isWord("ALL") {
 		c.next()
 	}
-	s.Items = c.selectItems(false)
+	c.inItems = true
+	defer func() { c.inItems = false }() // also after a syntax error
+	s.Items, c.inItems = c.selectItems(false), false
 	if c.acceptWord("FROM") {
 		c.sources(pipe, s.Items)
 	}
+	c.sampleFrom(pipe)
 	c.selectClauses(s)
+	c.sampleFrom(pipe)
 	s.Span = c.span(start)
 	pipe.Verbs = append(pipe.Verbs, s)
 }
@@ -168,13 +175,21 @@ func (c *cursor) selectWithoutFrom(isOperand bool) ast.Verb {
 	}
 	v.Items = c.selectItems(true)
 	v.Span = c.span(start)
-	if isOperand && slices.ContainsFunc(selectClauseWords, c.isWord) || c.isWord("WHERE") && !c.mentionsAlias(v.Items) {
+	if isOperand && slices.ContainsFunc(selectClauseWords, c.isWord) || c.startsClause() && !c.mentionsAlias(v.Items) {
 		s := &ast.Select{Distinct: v.Distinct, Items: v.Items}
 		c.selectClauses(s)
 		s.Span = c.span(start)
 		return s
 	}
 	return v
+}
+
+// startsClause reports whether the next tokens, after a SELECT without FROM, are an SQL clause
+// rather than the verb with the same name.
+func (c *cursor) startsClause() bool {
+	key := c.peekAt(2)
+	return c.isWord("WHERE") || c.isWord("HAVING") ||
+		c.isWord("GROUP") && (key.Type == lex.Number || strings.EqualFold(key.Value, "GROUPING"))
 }
 
 var selectClauseWords = []string{"WHERE", "GROUP", "HAVING", "WINDOW", "QUALIFY"}
@@ -233,7 +248,7 @@ func (c *cursor) nestedQuery() *ast.Source {
 func (c *cursor) selectItems(beforeVerbs bool) []*ast.Item {
 	var list []*ast.Item
 	for first := true; first || c.acceptOp(","); first = false {
-		if len(list) > 0 && c.isWord("FROM") { // trailing comma
+		if len(list) > 0 && (c.isWord("FROM") || endOfPipeline(c) || isSetOp(*c.peek())) { // trailing comma
 			break
 		}
 		list = append(list, c.selectItem(beforeVerbs))
@@ -244,12 +259,13 @@ func (c *cursor) selectItems(beforeVerbs bool) []*ast.Item {
 func (c *cursor) selectItem(beforeVerbs bool) *ast.Item {
 	it := &ast.Item{}
 	start := c.peek().Pos
-	if c.isOp("*") || isName(*c.peek()) && c.isQualifiedStar() {
-		star, err := starRule(c.lex)
-		if err != nil {
-			panic(syntaxPanic{explainError(err, "SELECT")})
-		}
-		it.Star, c.end = star, star.EndPos
+	if c.startsStar() {
+		it.Star = c.star(beforeVerbs)
+		it.Span = c.span(start)
+		return it
+	}
+	if it.Alias = c.prefixAlias(); it.Alias != nil {
+		it.Expr = c.operand(precOr, "after :")
 		it.Span = c.span(start)
 		return it
 	}
@@ -269,11 +285,14 @@ func (c *cursor) endsItem(t lexer.Token) bool {
 		t.Type == lex.Ident && slices.Contains(selectClauseWords, strings.ToUpper(t.Value))
 }
 
-func (c *cursor) isQualifiedStar() bool {
-	at := c.lex.MakeCheckpoint()
-	defer c.lex.LoadCheckpoint(at)
-	c.lex.Next()
-	return c.lex.Next().Value == "." && c.lex.Next().Value == "*"
+// prefixAlias parses the alias in DuckDB's "alias: expression". It returns nil if there is none.
+func (c *cursor) prefixAlias() *ast.Name {
+	if !isName(*c.peek()) || !isOperator(c.peek2(), ":") {
+		return nil
+	}
+	name := c.name(false, "a name")
+	c.next()
+	return &name
 }
 
 // clauseWords are unreserved words that start a clause and therefore cannot be an alias without AS.
@@ -286,13 +305,22 @@ var clauseWords = []string{
 // accepted after AS.
 func (c *cursor) alias(ofColumn bool) *ast.Name {
 	if c.acceptWord("AS") {
-		name := c.name(ofColumn, "a name")
-		return &name
+		return c.aliasName(ofColumn)
 	}
 	if t := *c.peek(); !isName(t) || t.Type == lex.Ident && slices.Contains(clauseWords, strings.ToUpper(t.Value)) {
 		return nil
 	}
 	name := c.name(false, "a name")
+	return &name
+}
+
+// aliasName parses a name that may also be written as a string.
+func (c *cursor) aliasName(allowsReserved bool) *ast.Name {
+	if t := *c.peek(); t.Type == lex.String && lex.Unquote(t.Value) != "" {
+		c.next()
+		return &ast.Name{Span: c.span(t.Pos), Text: lex.Unquote(t.Value), Quoted: true}
+	}
+	name := c.name(allowsReserved, "a name")
 	return &name
 }
 
@@ -306,7 +334,7 @@ func (c *cursor) values() *ast.Values {
 }
 
 func (c *cursor) valueRows(v *ast.Values) {
-	for first := true; first || c.acceptOp(","); first = false {
+	for first := true; first || c.acceptOp(",") && !endOfPipeline(c); first = false {
 		open := c.peek().Pos
 		if c.peek().Type == lex.Rows {
 			v.Packed = append(v.Packed, ast.PackedRows{After: len(v.Rows) - 1, Pos: open, Text: c.next().Value})

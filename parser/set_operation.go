@@ -50,7 +50,7 @@ func (c *cursor) isBareOperand() bool {
 func (c *cursor) setOperand() *ast.Pipeline {
 	if c.isOp("(") {
 		open := c.next().Pos
-		if !c.startsQuery() {
+		if !c.startsBareQuery() && !c.startsNestedQuery(true) {
 			c.failExpecting(expectedConstruct, "expected a pipeline starting with FROM, found %s", describe(*c.peek()))
 		}
 		p := c.pipeline()
@@ -68,6 +68,13 @@ func (c *cursor) setOperand() *ast.Pipeline {
 		p.Verbs = append(p.Verbs, c.selectWithoutFrom(true))
 	case c.isWord("VALUES"):
 		p.Verbs = append(p.Verbs, c.values())
+	case c.isWord("TABLE") && isName(c.peek2()):
+		c.next()
+		var err error
+		if p.From, err = parseSource(c); err != nil {
+			panic(syntaxPanic{explainError(err, "TABLE")})
+		}
+		c.end = p.From.EndPos
 	default:
 		t := *c.peek()
 		hint := ""

@@ -105,6 +105,9 @@ func bodyFor(c *cursor) (string, func(*lexer.PeekingLexer) (ast.Body, error)) {
 	if name, parse := tableStatement(c); parse != nil {
 		return name, parse
 	}
+	if parse := inspectionRule(c, word); parse != nil {
+		return word, parse
+	}
 	switch word {
 	case "LET":
 		return word, letRule
@@ -148,8 +151,9 @@ func bodyFor(c *cursor) (string, func(*lexer.PeekingLexer) (ast.Body, error)) {
 func MayBeginStatement(text string) bool {
 	toks, _ := lex.Tokens("", text)
 	toks = slices.DeleteFunc(toks, func(t lexer.Token) bool { return t.Type == lex.Comment })
-	const ahead = 3 // number of tokens needed to identify a statement, except after ( or CREATE
-	if len(toks) <= ahead || toks[0].Value == "(" || lex.WordOf(toks[0]) == "CREATE" {
+	const ahead = 3 // number of tokens needed to identify a statement, except in the cases below
+	if len(toks) <= ahead || toks[0].Value == "(" || lex.WordOf(toks[0]) == "CREATE" ||
+		strings.EqualFold(toks[0].Value, "PIVOT") || strings.EqualFold(toks[0].Value, "UNPIVOT") {
 		return true
 	}
 	l, err := lex.NewParserLexer(toks)

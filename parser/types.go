@@ -47,7 +47,9 @@ func (c *cursor) typeText() string {
 	default:
 		c.failExpecting(expectedConstruct, "expected a type, found %s", describe(t))
 	}
-	text = c.longTypeName(text)
+	if text = c.longTypeName(text); text == "ROW" && c.isOp("(") {
+		text = "STRUCT"
+	}
 	switch {
 	case c.isOp("(") && text != "STRUCT":
 		c.next()
@@ -56,6 +58,9 @@ func (c *cursor) typeText() string {
 			args = append(args, c.typeArg())
 		}
 		c.expectOp(")", "after the parameters of "+text)
+		if text == "TIMESTAMP" { // the precision comes before WITH TIME ZONE
+			text = c.longTypeName(text)
+		}
 		text += "(" + strings.Join(args, ",") + ")"
 	case text == "LIST":
 		c.expectOp("<", "after LIST")

@@ -26,7 +26,7 @@ func (c *cursor) commonTables() (list []*ast.CommonTable) {
 		}
 		open := c.peek().Pos
 		c.expectOp("(", "to start the WITH query")
-		if !c.startsQuery() {
+		if !c.startsBareQuery() && !c.startsNestedQuery(true) {
 			c.failExpecting(expectedConstruct, "expected a query, found %s", describe(*c.peek()))
 		}
 		t.Value = c.pipeline()

@@ -46,6 +46,12 @@ func isQuantile(function string) bool {
 // equivalent, normally 1 - p. For a discrete quantile, it returns -p instead, which counts from the
 // top, because 1 - p would be off by one value at a boundary.
 func descendingFraction(function string, p ast.Expr, key *ast.SortKey) ast.Expr {
+	if list, ok := p.(*ast.ListLit); ok {
+		for i, item := range list.Items {
+			list.Items[i] = descendingFraction(function, item, key)
+		}
+		return list
+	}
 	fraction := new(big.Rat)
 	n, ok := p.(*ast.NumberLit)
 	if ok {

@@ -90,7 +90,7 @@ func Unparen(e Expr) Expr {
 	}
 }
 
-// Unary is -x, +x or NOT x. Op is uppercase.
+// Unary is -x, +x, NOT x, or *COLUMNS(…) in an argument list. Op is uppercase.
 type Unary struct {
 	Span
 	Op string
@@ -98,16 +98,17 @@ type Unary struct {
 }
 
 // Binary is x op y. Op is an arithmetic or comparison operator, ||, AND, OR, [NOT] LIKE, [NOT]
-// ILIKE, ~, !~ or IS [NOT] DISTINCT FROM. Keywords are uppercase.
+// ILIKE, [NOT] SIMILAR TO, [NOT] GLOB, ~, !~, OVERLAPS, IS [NOT] DISTINCT FROM, or [NOT] IN before
+// a list value. Keywords are uppercase.
 type Binary struct {
 	Span
 	Op     string
 	OpAt   Span
 	X, Y   Expr
-	Escape Expr // ESCAPE operand of LIKE or ILIKE, or nil
+	Escape Expr // ESCAPE operand of LIKE, ILIKE or SIMILAR TO, or nil
 }
 
-// Is represents x IS [NOT] NULL | TRUE | FALSE. The What field is uppercase.
+// Is represents x IS [NOT] NULL | TRUE | FALSE | UNKNOWN. The What field is uppercase.
 type Is struct {
 	Span
 	X    Expr
@@ -150,6 +151,7 @@ type Call struct {
 	Span
 	Schema   *Name // qualifier, as in pg_catalog.now(), or nil
 	Name     Name
+	Method   bool // written as x.f(…), where x is Args[0]; for a plain name x, Schema is set instead
 	Star     bool // set for count(*)
 	Distinct bool
 	Args     []Expr
@@ -171,6 +173,21 @@ type Lambda struct {
 	Body   Expr
 }
 
+// NamedArgument is name := value or name => value in an argument list.
+type NamedArgument struct {
+	Span
+	Name  Name
+	Value Expr
+}
+
+// Comprehension is [value FOR x IN list IF condition]. Both lambdas have the same parameters. The
+// If field is nil if there is no condition.
+type Comprehension struct {
+	Span
+	List      Expr
+	Value, If *Lambda
+}
+
 // Over is OVER (PARTITION BY … ORDER BY … frame). Base, if set, names a window from the WINDOW
 // clause; the other fields extend that window.
 type Over struct {
@@ -186,6 +203,7 @@ type Frame struct {
 	Span
 	Unit       string // ROWS, RANGE or GROUPS
 	Start, End *Bound
+	Exclude    string // CURRENT ROW, GROUP, TIES or ""
 }
 
 // A Bound is one end of a window frame. Kind is "UNBOUNDED PRECEDING", "PRECEDING", "CURRENT ROW",
@@ -293,3 +311,7 @@ func (*Row) expr()         {}
 func (*Quantified) expr()  {}
 func (*ListLit) expr()     {}
 func (*StructLit) expr()   {}
+
+func (*NamedArgument) expr() {}
+func (*Comprehension) expr() {}
+func (*Star) expr()          {}

@@ -14,6 +14,7 @@ var Productions struct {
 	Name     func(*lexer.PeekingLexer, *Name) error
 	Text     func(*lexer.PeekingLexer, *Text) error
 	Event    func(*lexer.PeekingLexer, *EventTime) error
+	Star     func(*lexer.PeekingLexer, *Star) error
 }
 
 // Parse implements participle.Parseable.
@@ -30,6 +31,9 @@ func (t *Text) Parse(l *lexer.PeekingLexer) error { return Productions.Text(l, t
 
 // Parse implements participle.Parseable.
 func (e *EventTime) Parse(l *lexer.PeekingLexer) error { return Productions.Event(l, e) }
+
+// Parse implements participle.Parseable.
+func (s *Star) Parse(l *lexer.PeekingLexer) error { return Productions.Star(l, s) }
 
 // SoftVerb is an entry of SoftVerbs.
 type SoftVerb struct {

@@ -31,8 +31,10 @@ type Source struct {
 	Event      *EventTime `parser:"@@?"`
 	// REJECTS INTO written after EVENT TIME; the parser moves it to Rejects if that is unset
 	Trailing *Rejects `parser:"@@?"`
-	Alias    *Name    `parser:"( AS @@"`
+	Alias    *Name    `parser:"( (?! AS String ) AS @@"`
 	Columns  []*Name  `parser:"( '(' @@ ( ',' @@ )* ')' )? )?"`
+	// Only is the word ONLY before a table name. It has no effect, because tables do not inherit.
+	Only *Name
 }
 
 // Rejects is the clause REJECTS INTO sink.
@@ -57,7 +59,7 @@ type Arguments struct {
 // Argument is one argument of a table function.
 type Argument struct {
 	Span
-	Name  *Name `parser:"( (?= ( Ident | Quoted | NULL ) ( '=' | '==' ) ) @@ ( '=' | '==' ) )?"`
+	Name  *Name `parser:"( (?= ( Ident | Quoted | NULL ) ( '=' | '==' | ':=' | '=>' ) ) @@ ( '=' | '==' | ':=' | '=>' ) )?"`
 	Value Expr  `parser:"@@"`
 }
 
@@ -136,19 +138,22 @@ type Item struct {
 	Alias *Name `parser:"( AS @@ )? )"`
 }
 
-// Star is * or t.*, with optional EXCEPT and REPLACE lists.
+// Star is * or t.*, with optional EXCEPT, REPLACE and RENAME lists. As an expression, it appears in
+// argument lists and in ORDER BY.
 type Star struct {
 	Span
-	Table   *Name      `parser:"( (?= ( Ident | Quoted ) '.' '*' ) @@ '.' )? '*'"`
-	Except  []*Name    `parser:"( (?! EXCEPT ( 'ALL' | DISTINCT )? '(' ( FROM | TRANSFORM | SELECT | '(' ) ) ( EXCEPT '(' @@ ( ',' @@ )* ')' | 'EXCLUDE' ( '(' @@ ( ',' @@ )* ')' | @@ ) ) )?"`
-	Replace []*Replace `parser:"( 'REPLACE' '(' @@ ( ',' @@ )* ')' )?"`
+	Table     *Name
+	Except    []*Name
+	Qualified []*Column // the elements of the EXCEPT list that have a table name
+	Replace   []*Replace
+	Rename    []*Renaming
 }
 
 // Replace is one element, e AS a, of a REPLACE list.
 type Replace struct {
 	Span
-	Expr Expr  `parser:"@@"`
-	Name *Name `parser:"AS @@"`
+	Expr Expr
+	Name *Name
 }
 
 // Set is SET a = e, ….
@@ -267,6 +272,8 @@ type Limit struct {
 	Count  Expr   `parser:"LIMIT @@"`
 	Offset Expr   `parser:"( OFFSET @@ )?"`
 	Keys   []Expr `parser:"( BY @@ ( ',' @@ )* )?"`
+
+	WithTies bool // written as FETCH FIRST n ROWS WITH TIES
 }
 
 // Parse is PARSE e WITH 'regular expression'.

@@ -54,6 +54,13 @@ func children(e Expr) []Expr {
 		return e.Items
 	case *StructLit:
 		return e.Values
+	case *NamedArgument:
+		return []Expr{e.Value}
+	case *Comprehension:
+		if e.If == nil {
+			return []Expr{e.List, e.Value}
+		}
+		return []Expr{e.List, e.Value, e.If}
 	}
 	return nil
 }

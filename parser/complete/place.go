@@ -60,8 +60,8 @@ func placeInError(text string, cursor int, e *lex.Error) (place, bool) {
 	switch e.Stands {
 	case lex.String, lex.Quoted:
 		q := text[p.from]
-		if q >= utf8.RuneSelf || strings.HasPrefix(text[p.from+1:cursor], string(q)) {
-			return place{}, false // typographic quotes or an empty name
+		if q >= utf8.RuneSelf || q == '$' || strings.HasPrefix(text[p.from+1:cursor], string(q)) {
+			return place{}, false // typographic quotes, dollar quotes or an empty name
 		}
 		p.inner, p.quote = p.from+1, q
 		p.to = closing(text, cursor, q)

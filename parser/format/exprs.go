@@ -93,6 +93,12 @@ func (b *builder) expr(e ast.Expr) *doc {
 		return b.exprList("[", e.Items, "]")
 	case *ast.StructLit:
 		return b.structLit(e)
+	case *ast.Star:
+		return b.star(e)
+	case *ast.NamedArgument:
+		return cat(text(fieldName(&e.Name)+" := "), b.expr(e.Value))
+	case *ast.Comprehension:
+		return b.comprehension(e)
 	}
 	return text("")
 }
@@ -151,14 +157,26 @@ func (b *builder) unary(e *ast.Unary) *doc {
 }
 
 func (b *builder) call(e *ast.Call) *doc {
+	if e.Method {
+		plain := *e
+		plain.Method, plain.Args = false, e.Args[1:]
+		return cat(b.expr(e.Args[0]), text("."), b.call(&plain))
+	}
 	if e.StarOf != nil {
 		return cat(text(functionName(e)+"("+name(e.StarOf)+".*)"), b.callTail(e))
 	}
 	if e.Star {
 		return cat(text(functionName(e)+"(*)"), b.callTail(e))
 	}
-	args := b.exprs(e.Args)
-	at := exprStarts(e.Args)
+	args, at := make([]*doc, len(e.Args)), exprStarts(e.Args)
+	for i, arg := range e.Args {
+		// As a first argument, x -> 1 would be parsed as JSON extraction.
+		if l, ok := arg.(*ast.Lambda); ok && i == 0 {
+			args[i] = cat(text("lambda "+parameters(l)+": "), b.chain(l.Body))
+		} else {
+			args[i] = b.expr(arg)
+		}
+	}
 	if e.Distinct {
 		args[0], at[0] = cat(text("DISTINCT "), args[0]), b.toks.before(at[0])
 	}
@@ -183,13 +201,25 @@ func functionName(e *ast.Call) string {
 	return callName(e.Name)
 }
 
-func (b *builder) lambda(e *ast.Lambda) *doc {
+func (b *builder) comprehension(e *ast.Comprehension) *doc {
+	kids := []*doc{text("["), b.expr(e.Value.Body), text(" FOR " + parameters(e.Value) + " IN "), b.expr(e.List)}
+	if e.If != nil {
+		kids = append(kids, text(" IF "), b.expr(e.If.Body))
+	}
+	return cat(append(kids, text("]"))...)
+}
+
+func parameters(e *ast.Lambda) string {
 	names := make([]string, len(e.Params))
 	for i := range e.Params {
 		names[i] = name(&e.Params[i])
 	}
-	head := strings.Join(names, ", ")
-	if len(names) > 1 {
+	return strings.Join(names, ", ")
+}
+
+func (b *builder) lambda(e *ast.Lambda) *doc {
+	head := parameters(e)
+	if len(e.Params) > 1 {
 		head = "(" + head + ")"
 	}
 	return cat(text(head+" -> "), b.chain(e.Body))
@@ -229,7 +259,7 @@ func (b *builder) over(o *ast.Over) *doc {
 		if f.End != nil {
 			clause = cat(text(f.Unit+" BETWEEN "), b.bound(f.Start), text(" AND "), b.bound(f.End))
 		}
-		list = append(list, clause)
+		list = append(list, cat(clause, text(optional(f.Exclude != "", " EXCLUDE "+f.Exclude))))
 		at = append(at, f.Pos.Offset)
 	}
 	if len(list) == 0 {

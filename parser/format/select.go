@@ -82,8 +82,7 @@ func (b *builder) query(p *ast.Pipeline, at int) (kids []*doc) {
 				kids = append(kids, hardBreak(b.toks.before(pos.Offset)), text(from))
 				from = ""
 			}
-			kids = append(kids, text("UNNEST("), b.expr(ast.Unparen(v.Expr)), text(")"))
-			kids = append(kids, text(optional(v.Ordinality, " WITH ORDINALITY")+unnestAlias(v)))
+			kids = append(kids, b.sqlUnnest(v))
 		default:
 			kids = append(kids, hardBreak(pos.Offset), b.verb(v))
 		}
@@ -117,6 +116,12 @@ func (b *builder) query(p *ast.Pipeline, at int) (kids []*doc) {
 		kids = append(kids, hardBreak(order), b.clause("ORDER BY", order, b.sortKeys(v.OrderBy), starts(v.OrderBy)))
 	}
 	return kids
+}
+
+// sqlUnnest formats UNNEST as an element of a FROM clause.
+func (b *builder) sqlUnnest(v *ast.Unnest) *doc {
+	return cat(text("UNNEST("), b.expr(ast.Unparen(v.Expr)),
+		text(")"+optional(v.Ordinality, " WITH ORDINALITY")+unnestAlias(v)))
 }
 
 func unnestAlias(v *ast.Unnest) string {

@@ -152,6 +152,9 @@ func (b *builder) pipeline(p *ast.Pipeline) *doc {
 	if len(kids) > 0 {
 		kids = append(kids, hardBreak(b.toks.at(p.With[len(p.With)-1].EndPos.Offset)))
 	}
+	if startsWithReshape(p) {
+		return cat(append(kids, b.reshapeStatement(p)...)...)
+	}
 	block := selectPosition(p)
 	switch {
 	case block >= 0:
@@ -232,6 +235,9 @@ func takesAlias(p *ast.Pipeline, i int) bool {
 // source formats the source of FROM, JOIN and similar clauses.
 func (b *builder) source(s *ast.Source) *doc {
 	var kids []*doc
+	if s.Only != nil {
+		kids = append(kids, text(s.Only.Text+" "))
+	}
 	switch {
 	case s.Path != nil:
 		kids = append(kids, b.expr(s.Path.Value), b.options(s.Options))

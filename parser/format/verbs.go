@@ -58,6 +58,9 @@ func (b *builder) verb(v ast.Verb) *doc {
 			return cat(text("OFFSET "), b.expr(v.Offset))
 		}
 		kids := []*doc{text("LIMIT "), b.expr(v.Count)}
+		if v.WithTies {
+			kids = []*doc{text("FETCH FIRST "), kids[1], text(" ROWS WITH TIES")}
+		}
 		if v.Offset != nil {
 			kids = append(kids, text(" OFFSET "), b.expr(v.Offset))
 		}
@@ -75,6 +78,10 @@ func (b *builder) verb(v ast.Verb) *doc {
 	case *ast.Unpivot:
 		return cat(text("UNPIVOT "+name(v.Value)+" FOR "+name(v.Key)+" IN "),
 			b.bracketed("(", b.items(v.Items), starts(v.Items), closeOf(b.toks, v.Items), ")"))
+	case *ast.PivotTable:
+		return b.pivotClause(v)
+	case *ast.UnpivotTable:
+		return b.unpivotClause(v)
 	case *ast.Sample:
 		kids := []*doc{text("SAMPLE "), b.expr(v.Count)}
 		if v.Percent {
@@ -102,6 +109,9 @@ func (b *builder) verb(v ast.Verb) *doc {
 		}
 		return cat(kids...)
 	case *ast.Unnest:
+		if v.Table != nil || v.Ordinality {
+			return cat(text("CROSS JOIN "), b.sqlUnnest(v))
+		}
 		return cat(text("UNNEST "), b.expr(v.Expr), text(alias(v.Alias)))
 	case *ast.EventTime:
 		return b.eventTime(v)
@@ -216,7 +226,13 @@ func (b *builder) star(s *ast.Star) *doc {
 	if s.Table != nil {
 		kids[0] = text(name(s.Table) + ".*")
 	}
-	if len(s.Except) > 0 {
+	if len(s.Qualified) > 0 {
+		list := names(s.Except)
+		for _, c := range s.Qualified {
+			list = append(list, text(column(c)))
+		}
+		kids = append(kids, text(" EXCEPT ("), joined(list), text(")"))
+	} else if len(s.Except) > 0 {
 		kids = append(kids, text(" EXCEPT "),
 			b.bracketed("(", names(s.Except), starts(s.Except), closeOf(b.toks, s.Except), ")"))
 	}
@@ -227,6 +243,13 @@ func (b *builder) star(s *ast.Star) *doc {
 		}
 		kids = append(kids, text(" REPLACE "),
 			b.bracketed("(", list, starts(s.Replace), closeOf(b.toks, s.Replace), ")"))
+	}
+	if len(s.Rename) > 0 {
+		list := make([]*doc, len(s.Rename))
+		for i, r := range s.Rename {
+			list[i] = text(column(r.From) + " AS " + name(r.To))
+		}
+		kids = append(kids, text(" RENAME "), b.bracketed("(", list, starts(s.Rename), closeOf(b.toks, s.Rename), ")"))
 	}
 	return cat(kids...)
 }

@@ -19,7 +19,7 @@ const (
 	Comment = lexer.EOF - iota - 1 // -- … or /* … */
 	Ident                          // a word that is not reserved
 	Quoted                         // "name" or `name`, including the quotes
-	String                         // '…', including the quotes
+	String                         // '…' or $$…$$, including the quotes
 	Number                         // 1, 1.5, 1e9, 0xff, 1_000
 	Unit                           // a number followed by letters, such as 10s or 64MB
 	Param                          // $name

@@ -109,6 +109,10 @@ func (s *Scanner) scan() (lexer.Token, *Error) {
 		return s.quoted(rest, Quoted, "quoted name")
 	case s.pattern.isOperator(c):
 		return s.token(Op, 1), nil
+	case dollarDelimiter(rest) != "":
+		return s.dollarQuoted(rest)
+	case c == '?' && strings.HasPrefix(strings.TrimLeft(rest[1:], " "), "'"): // j ? 'key', not a placeholder
+		return s.token(Op, 1), nil
 	case c == '$':
 		if n := max(wordLen(rest[1:]), digitsLen(rest[1:])); n > 0 {
 			return s.token(Param, n+1), nil
@@ -126,9 +130,8 @@ func (s *Scanner) scan() (lexer.Token, *Error) {
 
 // operators is ordered so that a longer operator comes before any operator that is a prefix of it.
 var operators = []string{
-	"->>", "->", "|>", "||", "::", "<=", ">=", "<>", "!=", "!~", "==", "//", "&&", "@>", "<@", "^", "+", "-", "*",
-	"/", "%", "=",
-	"<", ">", "~",
+	"->>", "->", "|>", "||", "::", "<=", ">=", "<>", "!=", "!~", "==", "//", "&&", "@>", "<@", "^@", "**", "#>>", "#>",
+	":=", "=>", "^", "+", "-", "*", "/", "%", "=", "<", ">", "~",
 	"(", ")", "[", "]", "{", "}", ",", ".", ";", ":", "|", "&",
 }
 
@@ -321,6 +324,9 @@ func (s *Scanner) quoted(rest string, typ lexer.TokenType, what string) (lexer.T
 
 // Unquote removes the quotes of a String or Quoted token.
 func Unquote(text string) string {
+	if n := len(dollarDelimiter(text)); n > 0 {
+		return text[n : len(text)-n]
+	}
 	q := text[:1]
 	return strings.ReplaceAll(text[1:len(text)-1], q+q, q)
 }

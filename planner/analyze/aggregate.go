@@ -259,6 +259,7 @@ func withoutAll(e ast.Expr) ast.Expr {
 
 // newAggCall binds an aggregate call, using the inner binder for its arguments.
 func (b *exprBinder) newAggCall(c *ast.Call, inner *exprBinder) *expr.AggCall {
+	c = b.rewriteCountOfTable(b.withReceiver(c))
 	if len(c.Args) == 1 && !b.scope.hasColumn("all") {
 		bare := *c
 		bare.Args = []ast.Expr{withoutAll(c.Args[0])}

@@ -180,6 +180,8 @@ type Analyzer struct {
 	Postgres bool
 
 	unfolded        map[*ast.Call]expr.Expr // result column of each set-returning call already expanded
+	expansions      map[ast.Verb]expansion
+	countedTables   []string // tables in a count(t.*) of the current or an enclosing pipeline
 	outerAggregates outerAggregates
 	// Typed holds the parameters whose types are declared or need to be inferred. It may be nil.
 	Typed *TypedParameters
@@ -274,7 +276,7 @@ func (a *Analyzer) resetStatement() {
 	a.used, a.widths, a.window = usage{bytes: a.used.bytes}, nil, nil
 	a.outer, a.shared, a.letUses = nil, nil, map[*ast.Pipeline]*usedLet{}
 	a.stream = nil
-	a.unsampledKeys, a.views = nil, nil
+	a.unsampledKeys, a.views, a.expansions, a.countedTables = nil, nil, nil, nil
 }
 
 // rebindWithKey reports whether a source has the given key in rows beyond the sample used for

@@ -15,6 +15,7 @@ import (
 type asofCondition struct {
 	left, right []expr.Expr // the equality keys, followed by the value used in the inequality
 	op          string      // operator comparing left with right: >=, >, <=, < or NEAREST
+	residual    []expr.Expr // other conditions that read both inputs
 }
 
 // bindAsofJoin binds [LEFT] ASOF JOIN, which matches each left row with the closest right row. To
@@ -24,13 +25,13 @@ func (a *Analyzer) bindAsofJoin(t *boundTable, v *ast.Join) {
 	right := a.bindSource(v.Source)
 	t.sorted = false
 	poison := func() { t.scope = &scope{poison: true} }
-	if v.Kind != "" && v.Kind != "LEFT" && v.Kind != "INNER" {
+	if v.Kind == "RIGHT" || v.Kind == "FULL" || v.Kind == "CROSS" {
 		a.errorf(v, "write ASOF JOIN or LEFT ASOF JOIN", "%s ASOF JOIN is not supported", v.Kind)
 		poison()
 		return
 	}
-	if v.On == nil {
-		a.errorf(v, "write ON a.k = b.k AND a.t >= b.t", "ASOF JOIN requires an ON condition")
+	if v.On == nil && len(v.Using) == 0 {
+		a.errorf(v, "write ON a.k = b.k AND a.t >= b.t", "ASOF JOIN requires ON or USING")
 		poison()
 		return
 	}
@@ -38,9 +39,21 @@ func (a *Analyzer) bindAsofJoin(t *boundTable, v *ast.Join) {
 		poison()
 		return
 	}
-	on, ok := a.parseAsofCondition(t, right, v.On)
+	a.markCountedTables(right)
+	cond := v.On
+	if cond == nil {
+		if cond = a.asofUsingCondition(t, right, v.Using); cond == nil {
+			poison()
+			return
+		}
+	}
+	on, ok := a.parseAsofCondition(t, right, cond)
 	if !ok {
 		poison()
+		return
+	}
+	if len(on.residual) > 0 || v.Kind == "SEMI" || v.Kind == "ANTI" {
+		a.bindAsofByPairs(t, right, v, on)
 		return
 	}
 	within, ok := a.bindWithin(v, on)
@@ -65,8 +78,8 @@ func (a *Analyzer) bindAsofJoin(t *boundTable, v *ast.Join) {
 	}
 }
 
-// parseAsofCondition decomposes the condition of an ASOF JOIN, which must consist of equalities
-// between the two inputs and exactly one other comparison.
+// parseAsofCondition decomposes the condition of an ASOF JOIN, which must contain exactly one
+// inequality between the two inputs. It applies conditions on only the right input as filters.
 func (a *Analyzer) parseAsofCondition(t, right *boundTable, e ast.Expr) (on asofCondition, ok bool) {
 	both := &scope{entries: append(slices.Clone(t.scope.entries), right.scope.entries...), source: t.scope.source}
 	b := &exprBinder{a: a, scope: both, where: "ON"}
@@ -75,25 +88,31 @@ func (a *Analyzer) parseAsofCondition(t, right *boundTable, e ast.Expr) (on asof
 	var last [2]expr.Expr
 	for _, part := range parts {
 		bin, is := part.(*ast.Binary)
-		if !is || flipped[bin.Op] == "" {
-			a.errorf(part, "apply other conditions with FILTER, before or after the join",
-				"an ASOF JOIN condition must consist of equalities and one inequality, as in a.k = b.k AND a.t >= b.t")
-			return on, false
+		var x, y expr.Expr
+		op := ""
+		if is && flipped[bin.Op] != "" {
+			if x, y, op = b.bind(bin.X), b.bind(bin.Y), bin.Op; x == nil || y == nil {
+				return on, false
+			}
+			if readsOnly(x, right.node) && readsOnly(y, t.node) {
+				x, y, op = y, x, flipped[op]
+			}
 		}
-		x, y, op := b.bind(bin.X), b.bind(bin.Y), bin.Op
-		if x == nil || y == nil {
-			return on, false
-		}
-		if readsOnly(x, right.node) && readsOnly(y, t.node) {
-			x, y, op = y, x, flipped[op]
+		if op == "" || !readsOnly(x, t.node) || !readsOnly(y, right.node) {
+			if op == "NEAREST" {
+				a.errorf(part, "use columns of the left table on one side and columns of the right table on the other",
+					"NEAREST must compare the two tables")
+				return on, false
+			}
+			other := b.bindCondition(part, "ON")
+			if other == nil {
+				return on, false
+			}
+			on.addOtherCondition(other, right)
+			continue
 		}
 		common, comparable := types.ComparisonType(x.Type(), y.Type())
-		switch {
-		case !readsOnly(x, t.node) || !readsOnly(y, right.node):
-			a.errorf(part, "use columns of the left table on one side and columns of the right table on the other",
-				"each ASOF JOIN condition must compare the two tables")
-			return on, false
-		case !comparable:
+		if !comparable {
 			a.errorf(part, "cast one side to the type of the other", "cannot compare %s with %s", x.Type(), y.Type())
 			return on, false
 		}
@@ -201,9 +220,11 @@ func (a *Analyzer) mergeTables(t, right *boundTable, on asofCondition) *mergedTa
 	}
 	offer("side", expr.Constant(int64(1)), expr.Constant(int64(0)))
 	names, values := []string{"at"}, []expr.Expr{on.right[m.keys]}
-	for i, e := range right.scope.visible() {
-		m.fields = append(m.fields, e)
-		names, values = append(names, fmt.Sprint("c", i)), append(values, e.col.Ref())
+	for _, e := range right.scope.entries {
+		if !e.hidden || e.usingKey || isMarker(e) {
+			names, values = append(names, fmt.Sprint("c", len(m.fields))), append(values, e.col.Ref())
+			m.fields = append(m.fields, e)
+		}
 	}
 	other := expr.MustBuild(expr.NewStruct(names, values))
 	offer("other", expr.Null(other.Type()), other)

@@ -33,7 +33,7 @@ func (b *exprBinder) newCall(n ast.Expr, args []ast.Expr, fn string, list ...exp
 	if x, ok := b.overrideCall(n, fn, list); ok {
 		return x
 	}
-	fn, list = adaptToJSONText(fn, list)
+	fn, list = adaptToJSONText(b.a.adaptToRowValues(fn, list))
 	x, err := expr.NewCall(fn, list...)
 	if err != nil {
 		b.reportCallError(n, args, err)
@@ -91,6 +91,9 @@ func (b *exprBinder) bindFunction(c *ast.Call) expr.Expr {
 	}
 	if b.a.outerAggregates.owner[c] != nil {
 		return b.bindOuterAggregate(c)
+	}
+	if x, ok := b.bindCallForm(c, name); ok {
+		return x
 	}
 	if m := b.a.env.macros.get(name); m != nil && b.arguments == nil && (c.Schema == nil || !expr.IsReplaceable(name)) {
 		return b.expandMacro(c, m)

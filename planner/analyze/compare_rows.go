@@ -8,18 +8,10 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// rowItems returns the elements of a row constructor, or nil if e is not one.
-func rowItems(e ast.Expr) []ast.Expr {
-	if r, ok := e.(*ast.Row); ok {
-		return r.Items
-	}
-	return nil
-}
-
 // expandRowComparison rewrites a comparison of two rows as comparisons of their elements. It
 // returns nil after an error.
 func (b *exprBinder) expandRowComparison(e *ast.Binary) ast.Expr {
-	x, y := rowItems(e.X), rowItems(e.Y)
+	x, y := b.a.rowItems(e.X), b.a.rowItems(e.Y)
 	if len(x) != len(y) {
 		b.a.report(errkind.TypeMismatch, e, "", "cannot compare rows with different numbers of values: %d and %d",
 			max(len(x), 1), max(len(y), 1))
@@ -68,7 +60,7 @@ func (b *exprBinder) bindRowIn(e *ast.In) expr.Expr {
 // bindRowInSubquery binds (a, b) IN (query). The result is true if an equal row exists. It is NULL
 // if some row might be equal but NULL values leave the comparison unknown, and false otherwise.
 func (b *exprBinder) bindRowInSubquery(e *ast.In) expr.Expr {
-	row, ok := b.bindAll(rowItems(e.X))
+	row, ok := b.bindAll(b.a.rowItems(e.X))
 	if !ok {
 		return nil
 	}
@@ -77,22 +69,20 @@ func (b *exprBinder) bindRowInSubquery(e *ast.In) expr.Expr {
 		if !ok {
 			return nil
 		}
-		cols := in.table.scope.visible()
-		if len(cols) != len(row) {
-			b.a.errorf(e.Sub, "", "IN has %d values on the left, but the subquery returns %d columns",
-				len(row), len(cols))
+		cols := b.rowOfSubquery(e.Sub, in.table, len(row), "IN")
+		if cols == nil {
 			return nil
 		}
 		j := &logical.Join{Kind: logical.MarkJoin, Mark: logical.NewMark(b.a.newID())}
 		var conditions []expr.Expr
 		for i, x := range row {
-			common, ok := types.ComparisonType(x.Type(), cols[i].col.Type)
+			common, ok := types.ComparisonType(x.Type(), cols[i].Type())
 			if !ok {
 				b.a.report(errkind.TypeMismatch, e, "cast one side to the type of the other",
-					"cannot compare %s with a subquery column of type %s", x.Type(), cols[i].col.Type)
+					"cannot compare %s with a subquery column of type %s", x.Type(), cols[i].Type())
 				return nil
 			}
-			left, right := mustCast(x, common), mustCast(cols[i].col.Ref(), common)
+			left, right := mustCast(x, common), mustCast(cols[i], common)
 			if !maybe {
 				j.Keys = append(j.Keys, logical.JoinKey{Left: left, Right: right})
 				continue
@@ -163,6 +153,9 @@ func (b *exprBinder) bindQuantified(e *ast.Quantified) expr.Expr {
 	}
 	if e.Sub != nil && e.Op == "=" {
 		return b.bindIn(&ast.In{Span: e.Span, X: e.X, Sub: e.Sub})
+	}
+	if e.Sub != nil && len(b.a.rowItems(e.X)) > 1 {
+		return b.bindRowAnySubquery(e)
 	}
 	if list := b.listOfText(e.List, e.X); list != nil {
 		with := *e

@@ -104,7 +104,7 @@ func (b *exprBinder) bindNode(e ast.Expr) expr.Expr {
 	case *ast.Lambda:
 		return b.reportMisplacedLambda(e)
 	case *ast.Cast:
-		return b.bindCast(e)
+		return b.roundToPrecision(e, b.bindCast(e))
 	case *ast.Case:
 		return b.bindCase(e)
 	case *ast.Extract:
@@ -136,8 +136,13 @@ func (b *exprBinder) bindNode(e ast.Expr) expr.Expr {
 	case *ast.GroupingKey:
 		b.a.errorf(e, "", "%s is only allowed in GROUP BY and AGGREGATE … BY", e.Kind)
 	case *ast.Row:
-		b.a.errorf(e, "write {a: 1, b: 2} for a struct, or [1, 2] for a list",
-			"a row constructor is only allowed in a comparison or before IN")
+		return b.bindRowValue(e.Span, e.Items)
+	case *ast.Star:
+		return b.bindStarValue(e)
+	case *ast.Comprehension:
+		return b.bindComprehension(e)
+	case *ast.NamedArgument:
+		b.a.errorf(e, "pass the arguments by position", "a named argument is not allowed here")
 	default:
 		b.a.errorf(e, "", "unknown expression %T", e)
 	}
@@ -174,6 +179,8 @@ func (b *exprBinder) bindColumn(n ast.Node, table string, name ast.Name) expr.Ex
 	case err != nil &&
 		(b.a.assumeColumn(b.scope, table, name.Text) || len(b.scope.entries) > 0 && b.a.rebindWithKey(name.Text)):
 		return nil
+	case err != nil && table == "" && len(b.scope.matches("", name.Text)) == 0 && b.wholeRowOf(name) != nil:
+		return b.bindStruct(b.wholeRowOf(name))
 	case err != nil && (b.a.inLet > 0 || b.a.hasManyErrors()):
 		b.a.errorf(n, "", "%s", err)
 		return nil
@@ -218,6 +225,11 @@ func (b *exprBinder) bindField(e *ast.Field) expr.Expr {
 		if _, err := b.scope.lookup("", t.Name.Text); err != nil && !b.a.hasOuterColumn("", t.Name.Text) {
 			if b.a.assumeColumn(b.scope, "", t.Name.Text) {
 				return nil
+			}
+			if strings.EqualFold(t.Name.Text, "alias") { // DuckDB's alias.x, which bypasses a column named x
+				if x, ok := b.bindAlias(e.Name.Text); ok {
+					return x
+				}
 			}
 			hint := b.a.quotingHint(e, b.scope)
 			if hint == "" {
@@ -274,6 +286,9 @@ func (b *exprBinder) bindUnary(e *ast.Unary) expr.Expr {
 	switch e.Op {
 	case "NOT":
 		return b.bindCall(e, "not", e.X)
+	case "*":
+		b.a.errorf(e, "", "*COLUMNS(…) is not allowed in %s", b.where)
+		return nil
 	case "-":
 		if n, ok := e.X.(*ast.NumberLit); ok {
 			return b.bindNumber(n, true)
@@ -290,7 +305,8 @@ func (b *exprBinder) bindUnary(e *ast.Unary) expr.Expr {
 
 // operatorFunctions maps operators to the functions that implement them, where the names differ.
 var operatorFunctions = map[string]string{
-	"IS DISTINCT FROM": "is_distinct", "^": "pow", "&&": "list_has_any", "@>": "list_has_all",
+	"IS DISTINCT FROM": "is_distinct", "^": "pow", "&&": "list_has_any", "@>": "list_has_all", "**": "pow",
+	"^@": "starts_with", "<<": "bit_shift_left", ">>": "bit_shift_right",
 }
 
 // negatedOperators maps each negated operator to the function that it negates.
@@ -299,11 +315,11 @@ var negatedOperators = map[string]string{
 }
 
 func (b *exprBinder) bindBinary(e *ast.Binary) expr.Expr {
-	if rowItems(e.X) != nil || rowItems(e.Y) != nil {
-		if x := b.expandRowComparison(e); x != nil {
-			return b.bind(x)
-		}
-		return nil
+	if x, ok := b.bindDerivedOperator(e); ok {
+		return x
+	}
+	if b.a.rowItems(e.X) != nil || b.a.rowItems(e.Y) != nil {
+		return b.bindRowComparison(e)
 	}
 	if e.Op == "AND" || e.Op == "OR" {
 		return b.bindLogic(e)
@@ -338,6 +354,9 @@ func (b *exprBinder) bindOperator(e *ast.Binary, fn string) expr.Expr {
 		if list, is := b.castWrittenValue(&ast.Cast{Span: e.Span, X: e}, x, args[1-i].Type()); is && list != nil {
 			args[i] = list
 		}
+	}
+	if fn == "=" || fn == "<>" {
+		castTextToNumber(args)
 	}
 	if b.a.usesPostgresNames() && (fn == "like" || fn == "ilike") && !isPlainPattern(args[1]) {
 		args = append(args, expr.Constant(`\`))
@@ -387,12 +406,22 @@ func (b *exprBinder) negate(x expr.Expr, not bool) expr.Expr {
 }
 
 func (b *exprBinder) bindIs(e *ast.Is) expr.Expr {
+	if items := b.a.rowItems(e.X); items != nil && e.What == "NULL" && b.a.env.dialect == postgresDialect {
+		var all ast.Expr // the test applies to each element
+		for _, item := range items {
+			all = conjunction(all, &ast.Is{Span: e.Span, X: item, What: e.What, Not: e.Not})
+		}
+		return b.bind(all)
+	}
 	if e.What == "NULL" {
 		return b.negate(b.bindCall(e, "is_null", e.X), e.Not)
 	}
 	x := b.bindCondition(e.X, "IS "+e.What)
 	if x == nil {
 		return nil
+	}
+	if e.What == "UNKNOWN" {
+		return b.negate(expr.MustCall("is_null", x), e.Not)
 	}
 	if e.What == "FALSE" {
 		x = b.negate(x, true)
@@ -402,7 +431,7 @@ func (b *exprBinder) bindIs(e *ast.Is) expr.Expr {
 }
 
 func (b *exprBinder) bindIn(e *ast.In) expr.Expr {
-	if rowItems(e.X) != nil {
+	if items := b.a.rowItems(e.X); len(items) > 1 || items != nil && e.Sub == nil {
 		return b.bindRowIn(e)
 	}
 	if e.Sub != nil {
@@ -446,6 +475,7 @@ func (b *exprBinder) bindCast(e *ast.Cast) expr.Expr {
 	if !ok || x == nil {
 		return nil
 	}
+	x = b.a.parseJSONFields(b.a.beforeCast(x, t), t)
 	if b.a.isAnyNumeric(e.Type, x.Type()) {
 		if x.Type().IsInt() && b.a.env.dialect == postgresDialect { // the cast prevents integer division
 			return mustCast(x, types.DecimalOf(19, 0))

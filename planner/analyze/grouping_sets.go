@@ -99,10 +99,37 @@ func (g *selectGroups) setsWith(key int) []expr.Expr {
 	return g.setsOfKey[key]
 }
 
+// groupsOf returns the grouping that a call of grouping() refers to, which is that of the innermost
+// query whose columns the call reads. It returns nil if that query is not grouped.
+func (b *exprBinder) groupsOf(c *ast.Call) *selectGroups {
+	groups := func(s *scope) (g *selectGroups, isRead bool) {
+		if s.names == nil || s.names.groups == nil {
+			return nil, readsColumnOf(c, s)
+		}
+		return s.names.groups, readsColumnOf(c, s.names.groups.input)
+	}
+	own, isRead := groups(b.scope)
+	for i := len(b.a.outer) - 1; i >= 0 && !isRead; i-- {
+		f := b.a.outer[i]
+		var g *selectGroups
+		if g, isRead = groups(f.scope); isRead && g != nil {
+			if g.set != nil && !slices.ContainsFunc(f.used, func(c logical.Column) bool { return c.ID == g.set.ID }) {
+				f.used = append(f.used, *g.set)
+			}
+			return g
+		}
+	}
+	return own
+}
+
 // bindGrouping binds grouping(a, b), a bit mask with one bit per argument. A bit is 1 if the key is
 // not in the row's grouping set.
 func (b *exprBinder) bindGrouping(c *ast.Call) expr.Expr {
-	g := b.scope.names.groups
+	g := b.groupsOf(c)
+	if g == nil {
+		b.a.errorf(c, "", "%s is only allowed in the clauses that follow GROUP BY", strings.ToLower(c.Name.Text))
+		return nil
+	}
 	var sum expr.Expr = expr.Constant(int64(0))
 	for _, arg := range c.Args {
 		at := g.keyPosition(b.bindSilently(arg, g.input))

@@ -116,30 +116,21 @@ func (a *Analyzer) bindStar(t *boundTable, st *ast.Star) (entries []scopeEntry, 
 			return nil, nil
 		}
 	}
-	left := map[string]*ast.Name{}
-	for _, n := range st.Except {
-		left[strings.ToLower(n.Text)] = n
-	}
-	replaced := map[string]*ast.Replace{}
-	for _, r := range st.Replace {
-		replaced[strings.ToLower(r.Name.Text)] = r
-	}
-	used := map[string]bool{}
-	for _, e := range s.starEntries(st.Table) {
-		key := strings.ToLower(e.name)
-		used[key] = true
-		if left[key] != nil {
+	lists, columns := newStarLists(st), s.starEntries(st.Table)
+	for _, e := range columns {
+		if lists.excludes(e) {
 			continue
 		}
-		if r := replaced[key]; r != nil && !e.poison {
-			ne, item, ok := a.bindItem(t, &ast.Item{Expr: r.Expr, Alias: &ast.Name{Text: e.name}}, "REPLACE")
+		name := lists.nameOf(e)
+		if r := lists.replacement(e); r != nil && !e.poison {
+			ne, item, ok := a.bindItem(t, &ast.Item{Expr: r, Alias: &ast.Name{Text: name}}, "REPLACE")
 			entries = append(entries, ne)
 			if ok {
 				items = append(items, item)
 			}
 			continue
 		}
-		entries = append(entries, scopeEntry{name: e.name, col: e.col, poison: e.poison})
+		entries = append(entries, scopeEntry{name: name, col: e.col, poison: e.poison})
 		if !e.poison {
 			x := made[e.col.ID]
 			if x == nil {
@@ -148,20 +139,8 @@ func (a *Analyzer) bindStar(t *boundTable, st *ast.Star) (entries []scopeEntry, 
 			items = append(items, logical.Item{Column: e.col, Expr: x})
 		}
 	}
-	if s.poison {
-		return entries, items
-	}
-	for _, n := range st.Except {
-		if !used[strings.ToLower(n.Text)] && !s.isOfGroupedRows(n.Text) {
-			a.report(errkind.UndefinedColumn, n, s.nearestNameHint("", n.Text), "%s",
-				s.missingColumnMessage("", n.Text))
-		}
-	}
-	for _, r := range st.Replace {
-		if !used[strings.ToLower(r.Name.Text)] {
-			a.report(errkind.UndefinedColumn, r.Name, s.nearestNameHint("", r.Name.Text), "%s",
-				s.missingColumnMessage("", r.Name.Text))
-		}
+	if !s.poison {
+		a.checkStarLists(st, s, columns)
 	}
 	return entries, items
 }

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/expr"
-	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/internal/decorrelate"
@@ -21,6 +20,10 @@ var joinKinds = map[string]logical.JoinKind{
 func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 	kind := strings.ToUpper(v.Kind)
 	right, used := a.bindLateral(t, v)
+	if kind == "LEFT" || kind == "RIGHT" || kind == "FULL" {
+		a.markCountedTables(t)
+		a.markCountedTables(right)
+	}
 	t.sorted = false
 	t.flow = t.flow.joinedWith(right.flow)
 	if v.Within != nil {
@@ -96,7 +99,7 @@ func (a *Analyzer) bindLateral(t *boundTable, v *ast.Join) (right *boundTable, u
 	kind := strings.ToUpper(v.Kind)
 	if v.Source == nil || v.Source.Sub == nil && v.Source.Call == nil || t.scope.poison || kind == "RIGHT" ||
 		kind == "FULL" {
-		return a.bindSource(v.Source), nil
+		return a.bindSource(a.withoutOnly(v.Source)), nil
 	}
 	around := &outerTable{table: t, scope: t.scope}
 	a.outer = append(a.outer, around)
@@ -192,7 +195,7 @@ func (a *Analyzer) bindUsing(
 			ok = false
 			continue
 		}
-		common, comparable := types.ComparisonType(l.col.Type, r.col.Type)
+		common, comparable := joinKeyType(l.col.Type, r.col.Type)
 		if !comparable {
 			a.errorf(n, "cast one side to the type of the other",
 				"USING column %q is %s on the left but %s on the right", n.Text, l.col.Type, r.col.Type)

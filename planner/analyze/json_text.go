@@ -69,11 +69,41 @@ func asJSON(x expr.Expr) expr.Expr {
 		converted := expr.MustBuild(expr.NewStruct(names, values))
 		return expr.MustBuild(expr.NewCase([]expr.When{{If: not(expr.MustCall("is_null", x)), Then: converted}}, nil))
 	}
-	parsed := expr.MustCall("parse_json", x)
 	if call, ok := x.(*expr.Call); ok && slices.Contains(jsonProducers, call.Fn) {
-		return parsed
+		return expr.MustCall("parse_json", x)
 	}
-	// UNION, CASE and coalesce may have mixed in plain text, which becomes a JSON string.
-	return expr.MustBuild(expr.NewCase([]expr.When{{If: expr.MustCall("json_valid", x), Then: parsed}},
-		mustCast(x, types.JSON)))
+	return parsedIfValid(x) // UNION, CASE and coalesce may have mixed in plain text
+}
+
+// parseJSONFields prepares a struct for a cast that turns some of its STRING fields into JSON. It
+// parses those fields, as a cast of the string itself does. Text that is not valid JSON becomes a
+// JSON string.
+func (a *Analyzer) parseJSONFields(x expr.Expr, to types.Type) expr.Expr {
+	from := x.Type()
+	sources, ok := types.FieldSources(from, to)
+	var parsed []int
+	for i, source := range sources {
+		if ok && source >= 0 && from.Fields[source].Type.Kind == types.String && to.Fields[i].Type.Kind == types.Json {
+			parsed = append(parsed, source)
+		}
+	}
+	if len(parsed) == 0 {
+		return x
+	}
+	return a.evaluatedOnce(x, func(x expr.Expr) expr.Expr {
+		names, fields := make([]string, len(from.Fields)), fieldsOf(x)
+		for i, f := range from.Fields {
+			if names[i] = f.Name; slices.Contains(parsed, i) {
+				fields[i] = parsedIfValid(fields[i])
+			}
+		}
+		return unlessNull(x, expr.MustBuild(expr.NewStruct(names, fields)))
+	})
+}
+
+// parsedIfValid converts a string to JSON. If the text is not valid JSON, it becomes a JSON string.
+func parsedIfValid(x expr.Expr) expr.Expr {
+	return expr.MustBuild(expr.NewCase([]expr.When{
+		{If: expr.MustCall("json_valid", x), Then: expr.MustCall("parse_json", x)},
+	}, mustCast(x, types.JSON)))
 }

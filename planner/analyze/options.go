@@ -198,7 +198,7 @@ func (a *Analyzer) bindColumnsOption(out *connect.Options, opt *ast.Option) {
 }
 
 func (a *Analyzer) bindType(t *ast.TypeName) (types.Type, bool) {
-	text := t.Text
+	text, _ := cutPrecision(t.Text)
 	if a.usesPostgresNames() {
 		text = postgresTypeText(text)
 	}

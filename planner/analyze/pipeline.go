@@ -23,12 +23,23 @@ func (a *Analyzer) bindPipeline(p *ast.Pipeline) *boundTable {
 	}
 	t := &boundTable{node: &logical.Values{Rows: 1}, scope: &scope{}}
 	var later deferredEventTime
+	defer a.noteCountedTables(p)()
 	if p.From != nil {
-		t, later = a.bindFirstSource(p)
+		resolved := *p
+		resolved.From = a.withoutOnly(p.From)
+		t, later = a.bindFirstSource(&resolved)
 	}
 	for verbs := p.Verbs; len(verbs) > 0; {
-		v, used := verbs[0], 1
-		if block, n := a.selectBlock(t, verbs); block != nil {
+		makesTime := later.maker != nil && verbs[0] == later.maker
+		v, used := a.expandVerb(t, verbs[0]), 1
+		if v == nil {
+			t.scope, verbs = &scope{poison: true}, verbs[1:]
+			continue
+		}
+		if sort, ok := v.(*ast.Sort); ok && t.scope.operands != nil {
+			v = a.withOperandKeys(t, sort, p.Verbs[:len(p.Verbs)-len(verbs)])
+		}
+		if block, n := a.selectBlock(t, append([]ast.Verb{v}, verbs[1:min(2, len(verbs))]...)); block != nil {
 			v, used = block, n
 		}
 		verbs = verbs[used:]
@@ -51,7 +62,10 @@ func (a *Analyzer) bindPipeline(p *ast.Pipeline) *boundTable {
 			next.scope = t.scope.clone()
 		}
 		a.bindVerb(&next, v)
-		if later.maker != nil && v == later.maker {
+		if _, ok := v.(*ast.SetOp); !ok {
+			next.scope.operands = nil
+		}
+		if makesTime {
 			a.bindDeferredEventTime(later, &next)
 		}
 		t = &next
@@ -126,6 +140,10 @@ func (a *Analyzer) bindVerb(t *boundTable, v ast.Verb) {
 		a.bindPivot(t, v)
 	case *ast.Unpivot:
 		a.bindUnpivot(t, v)
+	case *ast.PivotTable:
+		a.bindPivotTable(t, v)
+	case *ast.UnpivotTable:
+		a.bindUnpivotTable(t, v)
 	case *ast.Match:
 		a.bindMatch(t, v)
 	case *ast.Sample:
@@ -145,6 +163,7 @@ func (a *Analyzer) bindVerb(t *boundTable, v ast.Verb) {
 	case *ast.Tee:
 		a.bindTee(t, v)
 	case *ast.Into:
+		a.returnRowsAsJSON(t)
 		a.bindInto(t, v)
 	case *ast.Insert:
 		a.bindInsert(t, v)
@@ -296,6 +315,14 @@ func (a *Analyzer) bindSort(t *boundTable, v *ast.Sort) {
 			if e, found, _ := a.findOrdered(k.Expr, visible); found && !e.poison {
 				add(k, e.col)
 			}
+		} else if isWordAll(k.Expr) && len(v.Keys) == 1 && !t.scope.hasColumn("all") {
+			for _, e := range visible.entries {
+				if !e.poison {
+					_, item, _ := a.columnFor(e.name, expr.SortedBy(e.col.Ref()))
+					items = append(items, item)
+					add(k, item.Column)
+				}
+			}
 		} else if x := a.bind(t, k.Expr, "SORT"); x != nil {
 			_, item, _ := a.columnFor(a.nodeText(k.Expr), expr.SortedBy(x))
 			items = append(items, item)
@@ -308,17 +335,9 @@ func (a *Analyzer) bindSort(t *boundTable, v *ast.Sort) {
 }
 
 func (a *Analyzer) bindLimit(t *boundTable, v *ast.Limit) {
-	n, ok := int64(math.MaxInt64), true
-	if v.Count != nil {
-		n, ok = a.parseInteger(v.Count, "LIMIT")
-	}
-	var off int64
-	if v.Offset != nil {
-		var ok2 bool
-		off, ok2 = a.parseInteger(v.Offset, "OFFSET")
-		ok = ok && ok2
-	}
-	if !ok {
+	n, hasCount := a.bindRowCount(t, v.Count, "LIMIT", math.MaxInt64)
+	off, hasOffset := a.bindRowCount(t, v.Offset, "OFFSET", 0)
+	if !hasCount || !hasOffset {
 		return
 	}
 	if n < 0 {
@@ -327,6 +346,10 @@ func (a *Analyzer) bindLimit(t *boundTable, v *ast.Limit) {
 	}
 	if off < 0 {
 		a.errorf(v.Offset, "", "OFFSET cannot be negative")
+		return
+	}
+	if v.WithTies {
+		a.bindLimitWithTies(t, v, n, off)
 		return
 	}
 	if len(v.Keys) > 0 {

@@ -24,20 +24,22 @@ type scopeEntry struct {
 	poison   bool   // the column's definition had an error that was already reported
 	usingKey bool   // merged by USING; still included in table.*
 	synonym  string // alternative name, tried only as a last resort
+	origin   string // table that a select list took the column from; see operandNames
 }
 
 // A scope holds the names that are visible at one point in a pipeline, in column order.
 type scope struct {
 	entries      []scopeEntry
-	source       string          // description of the source, for error messages
-	other        string          // likely delimiter if the file was read as one column, or ""
-	all          []*logical.Scan // scans from which every column is selected
-	emptySources []*emptySource  // empty sources that can gain more columns
-	poison       bool            // the source had an error, so any name is accepted
-	names        *selectNames    // state of the SELECT being bound, or nil
-	index        *nameIndex      // index of entries; nil if not built or invalidated
-	fromUsing    bool            // the scope was created by USING, so the next USING may overwrite its keys
-	hints        int             // number of hints computed so far by find()
+	source       string            // description of the source, for error messages
+	other        string            // likely delimiter if the file was read as one column, or ""
+	all          []*logical.Scan   // scans from which every column is selected
+	emptySources []*emptySource    // empty sources that can gain more columns
+	poison       bool              // the source had an error, so any name is accepted
+	names        *selectNames      // state of the SELECT being bound, or nil
+	index        *nameIndex        // index of entries; nil if not built or invalidated
+	fromUsing    bool              // the scope was created by USING, so the next USING may overwrite its keys
+	operands     [][]qualifiedName // columns of each operand, if a set operation created the scope
+	hints        int               // number of hints computed so far by find()
 }
 
 // A nameIndex speeds up lookups by folded name in a large scope.

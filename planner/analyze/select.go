@@ -23,8 +23,9 @@ type selectNames struct {
 }
 
 // selectBlock converts a leading SELECT verb with aggregates to an SQL SELECT block, because the
-// verb cannot compute aggregates. A GROUP BY after the verb becomes part of the block. It returns
-// the block and the number of verbs consumed, or nil if the verbs do not have this form.
+// verb cannot compute aggregates. It does the same for a SELECT without FROM that reuses its own
+// aliases. A GROUP BY after the verb becomes part of the block. It returns the block and the number
+// of verbs consumed, or nil if the verbs do not have this form.
 func (a *Analyzer) selectBlock(t *boundTable, verbs []ast.Verb) (*ast.Select, int) {
 	v, ok := verbs[0].(*ast.Transform)
 	if !ok {
@@ -33,6 +34,9 @@ func (a *Analyzer) selectBlock(t *boundTable, verbs []ast.Verb) (*ast.Select, in
 	block := &ast.Select{Span: v.Span, Distinct: v.Distinct, Items: v.Items}
 	a.findOuterAggregates(t.scope, block)
 	calls := a.aggregatesOf(block)
+	if len(calls) == 0 && len(t.scope.entries) == 0 && len(a.outer) == 0 && !t.scope.poison && readsOwnAlias(v.Items) {
+		return block, 1
+	}
 	if len(calls) == 0 ||
 		slices.ContainsFunc(calls, func(c *ast.Call) bool { return t.scope.hasColumn(a.nodeText(c)) }) {
 		return nil, 0
@@ -49,6 +53,26 @@ func (a *Analyzer) selectBlock(t *boundTable, verbs []ast.Verb) (*ast.Select, in
 		block.GroupBy.Keys = append(block.GroupBy.Keys, &ast.GroupingKey{Span: k.Span, Expr: k.Expr})
 	}
 	return block, 2
+}
+
+// readsOwnAlias reports whether an item refers to the alias of an earlier item.
+func readsOwnAlias(items []*ast.Item) (found bool) {
+	aliases := map[string]bool{}
+	for _, it := range items {
+		ast.Walk(it.Expr, func(e ast.Expr) bool {
+			switch e := e.(type) {
+			case *ast.Ref:
+				found = found || aliases[foldName(e.Name.Text)]
+			case *ast.Call:
+				found = found || e.Schema != nil && aliases[foldName(e.Schema.Text)]
+			}
+			return !found
+		})
+		if it.Alias != nil {
+			aliases[foldName(it.Alias.Text)] = true
+		}
+	}
+	return found
 }
 
 // bindSelect binds a SELECT block. t holds the result of its FROM clause.
@@ -80,6 +104,7 @@ func (a *Analyzer) bindSelectClauses(t *boundTable, v *ast.Select) {
 	}
 	before := len(a.diags.List)
 	entries, items := a.bindItems(t, a.unfoldItems(t, v), "SELECT")
+	noteOrigins(entries, t.scope)
 	out := &scope{entries: entries}
 	if hasStar(v.Items) && names.groups == nil {
 		out.poison, out.all, out.emptySources = t.scope.poison, t.scope.all, t.scope.emptySources

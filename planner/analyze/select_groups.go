@@ -171,11 +171,9 @@ func (a *Analyzer) checkGroupedStars(v *ast.Select, rows, groups *scope) bool {
 		if it.Star == nil {
 			continue
 		}
+		lists := newStarLists(it.Star)
 		for _, e := range rows.starEntries(it.Star.Table) {
-			excepted := slices.ContainsFunc(it.Star.Except, func(n *ast.Name) bool {
-				return strings.EqualFold(n.Text, e.name)
-			})
-			if _, missing := groups.lookup(e.table, e.name); !excepted && missing != nil {
+			if _, missing := groups.lookup(e.table, e.name); !lists.excludes(e) && missing != nil {
 				a.errorf(it, "list the columns explicitly",
 					"column %s, selected by *, must appear in GROUP BY or be used in an aggregate such as "+
 						"any_value(%[1]s)", e.name)

@@ -28,7 +28,13 @@ func (a *Analyzer) bindSetOp(t *boundTable, v *ast.SetOp) {
 		if v.ByName {
 			a.matchColumnsByName(t, other)
 		}
+		operands := t.scope.operands
+		if operands == nil || v.ByName {
+			operands = [][]qualifiedName{operandNames(t.scope)}
+		}
+		operands = append(operands, operandNames(other.scope))
 		a.newSetOp(t, other, kind, op, in)
+		t.scope.operands = operands
 		if set, ok := t.node.(*logical.SetOp); ok && op == "UNION" && !t.scope.poison {
 			a.flattenUnion(set, !all)
 		}

@@ -178,6 +178,9 @@ func (a *Analyzer) bindQueryInto(p *ast.Pipeline, view *View) *logical.Sink {
 		scan.All = true
 	}
 	a.castUntypedNulls(t)
+	if t.target == nil {
+		a.returnRowsAsJSON(t)
+	}
 	if a.usesPostgresNames() {
 		a.showOIDsAsNames(t)
 	}

@@ -82,9 +82,25 @@ func (a *Analyzer) bindTableFunction(s *ast.Source) *boundTable {
 	return unknownTable()
 }
 
-// bindRange binds range(a, b [, step]).
+// bindRange binds range(a, b [, step]), a series of numbers or timestamps that excludes its end.
 func (a *Analyzer) bindRange(s *ast.Source) *boundTable {
+	if slices.ContainsFunc(s.Call.List, func(arg *ast.Argument) bool { return a.isComputed(arg.Value) }) {
+		return a.bindSeries(s, "range", "value")
+	}
 	return a.newRange(s, "range", "value", false)
+}
+
+// isComputed reports whether an argument of range is anything but the text of an integer.
+func (a *Analyzer) isComputed(e ast.Expr) bool {
+	switch e := ast.Unparen(e).(type) {
+	case *ast.Ref:
+		return a.hasOuterColumn("", e.Name.Text)
+	case *ast.UnitLit, *ast.IntervalLit:
+		return true
+	case *ast.Cast:
+		return e.Type.Text == "INTERVAL" || !isLiteralText(e)
+	}
+	return !isLiteralText(e)
 }
 
 // rangeArgumentNames lists the names accepted for each positional argument. Other names are
@@ -155,28 +171,33 @@ func (a *Analyzer) bindGenerateSeries(s *ast.Source) *boundTable {
 	}) {
 		return a.newRange(s, "generate_series", name, true)
 	}
+	return a.bindSeries(s, "generate_series", name)
+}
+
+// bindSeries binds range or generate_series by unnesting the list that the scalar function returns.
+func (a *Analyzer) bindSeries(s *ast.Source, function, name string) *boundTable {
 	args := make([]ast.Expr, len(s.Call.List))
 	for i, arg := range s.Call.List {
 		if arg.Name != nil {
-			a.errorf(arg, "write generate_series(from, to, step)", "generate_series does not accept named arguments")
+			a.errorf(arg, "write "+function+"(from, to, step)", "%s does not accept named arguments", function)
 			return unknownTable()
 		}
 		args[i] = arg.Value
 	}
 	if _, times := args[0].(*ast.TypedLit); times && len(args) == 2 {
-		a.errorf(s.Call, "add a step: generate_series(from, to, 1h)", "a series of dates or timestamps requires a step")
+		a.errorf(s.Call, "add a step: "+function+"(from, to, 1h)", "a series of dates or timestamps requires a step")
 		return unknownTable()
 	}
 	t := &boundTable{node: &logical.Values{Rows: 1}, scope: &scope{}}
 	before := len(a.diags.List)
 	a.bindUnnest(t, &ast.Unnest{Span: s.Call.Span, Alias: &ast.Name{Text: name},
-		Expr: &ast.Call{Span: s.Call.Span, Name: ast.Name{Span: s.Name.Span, Text: "generate_series"}, Args: args}})
+		Expr: &ast.Call{Span: s.Call.Span, Name: ast.Name{Span: s.Name.Span, Text: function}, Args: args}})
 	if len(a.diags.List) > before {
 		return unknownTable()
 	}
-	t.scope.source = "generate_series"
+	t.scope.source = function
 	for i := range t.scope.entries {
-		t.scope.entries[i].table, t.scope.entries[i].synonym = "generate_series", "generate_series"
+		t.scope.entries[i].table, t.scope.entries[i].synonym = function, function
 	}
 	return t
 }

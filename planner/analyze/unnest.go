@@ -146,6 +146,9 @@ func (a *Analyzer) unfoldItems(t *boundTable, v *ast.Select) []*ast.Item {
 			if !ok || c.Over != nil || name == "range" || name == "generate_series" && !a.usesPostgresNames() {
 				return true
 			}
+			if slices.Contains(calls, c) { // the fields of an unnested struct share their call
+				return false
+			}
 			if rows := a.rowFunction(name, c.Args); rows != nil {
 				if c.Distinct || c.Filter != nil || len(c.OrderBy) > 0 {
 					a.errorf(c, "",
@@ -240,6 +243,9 @@ func (a *Analyzer) bindRowFunction(s *ast.Source, name string) (t *boundTable, o
 		if args[i] = arg.Value; arg.Name != nil {
 			return nil, false
 		}
+	}
+	if name == "unnest" && len(args) > 1 {
+		return a.bindUnnestOfLists(s, args), true
 	}
 	rows := a.rowFunction(name, args)
 	if rows == nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/suggest"
 	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/parser/ast"
@@ -123,7 +124,11 @@ var boundOrder = map[logical.BoundKind]int{
 
 func (b *exprBinder) bindFrame(w *boundWindow, o *ast.Over) bool {
 	f := o.Frame
-	w.frame.Unit = strings.ToLower(f.Unit)
+	w.frame.Unit, w.frame.Exclude = strings.ToLower(f.Unit), strings.ToLower(f.Exclude)
+	if f.Exclude != "" && b.table.flow.kind != bounded {
+		b.a.report(errkind.Unsupported, f, "", "a window frame with EXCLUDE cannot run on an unbounded stream")
+		return false
+	}
 	start := logical.BoundKind(strings.ToLower(f.Start.Kind))
 	end := logical.CurrentRow
 	endNode := ast.Node(f)

@@ -92,6 +92,7 @@ var positionColumn = logical.Column{ID: -1, Name: "position", Type: types.INT}
 
 func (b *builder) bindWindowItem(s *stageOutput, it logical.WindowItem) WindowItem {
 	out := WindowItem{Name: it.Name, Fn: it.Fn, Type: it.Type, Frame: Frame{Unit: it.Frame.Unit}}
+	out.Frame.Exclude = it.Frame.Exclude
 	if it.Agg != nil {
 		out.Agg = &Agg{it.Agg.Rewrite(func(e expr.Expr) expr.Expr { return b.bindColumns(s, e).Expr })}
 	}

@@ -36,7 +36,16 @@ type Frame struct {
 	Unit  string `json:"unit,omitempty"`
 	Start Bound  `json:"start,omitzero"`
 	End   Bound  `json:"end,omitzero"`
+	// Exclude removes rows from the frame. It is empty or one of the constants below.
+	Exclude string `json:"exclude,omitempty"`
 }
+
+// Values of Frame.Exclude.
+const (
+	ExcludeCurrentRow = "current row"
+	ExcludeGroup      = "group" // the current row and its peers
+	ExcludeTies       = "ties"  // the peers of the current row, but not the row itself
+)
 
 // A Bound is one end of a frame. For a range frame with an offset, the column given by Limit holds
 // the boundary value for each row and has the same type as the sort key.
@@ -87,7 +96,7 @@ func (s *Window) describe(in inputNames) string {
 			items[i] += " AS " + it.Name
 		}
 		if f := it.Frame; f.Unit != "" &&
-			!(f.Unit == "range" && f.Start.Kind == UnboundedPreceding && f.End.Kind == CurrentRow) {
+			!(f.Unit == "range" && f.Start.Kind == UnboundedPreceding && f.End.Kind == CurrentRow && f.Exclude == "") {
 			items[i] += " over " + f.text()
 		}
 	}
@@ -189,6 +198,9 @@ func (f Frame) check(in []types.Type, order []SortKey) error {
 	if f.Unit != "rows" && f.Unit != "range" && f.Unit != "groups" {
 		return fmt.Errorf("unknown frame unit %q", f.Unit)
 	}
+	if !slices.Contains([]string{"", ExcludeCurrentRow, ExcludeGroup, ExcludeTies}, f.Exclude) {
+		return fmt.Errorf("unknown frame exclusion %q", f.Exclude)
+	}
 	if f.Start.Kind == UnboundedFollowing || f.End.Kind == UnboundedPreceding {
 		return fmt.Errorf("invalid frame from %s to %s", f.Start.Kind, f.End.Kind)
 	}
@@ -232,7 +244,11 @@ func (f Frame) text() string {
 	if f.Unit == "" {
 		return ""
 	}
-	return fmt.Sprintf("%s between %s and %s", f.Unit, f.Start.text(), f.End.text())
+	text := fmt.Sprintf("%s between %s and %s", f.Unit, f.Start.text(), f.End.text())
+	if f.Exclude != "" {
+		text += " exclude " + f.Exclude
+	}
+	return text
 }
 
 func (b Bound) text() string {

@@ -174,7 +174,7 @@ func (r *fileCollector) verb(v ast.Verb, now rowFlow) rowFlow {
 		if now = now.afterAggregate(append(slices.Clone(v.Keys), v.Alone...)); v.Emit != nil {
 			return r.verb(v.Emit, now)
 		}
-	case *ast.Pivot:
+	case *ast.Pivot, *ast.PivotTable:
 		if now.follows && len(now.windows) == 0 {
 			now.kept = true
 		}

@@ -35,6 +35,7 @@ type WindowItem struct {
 type Frame struct {
 	Unit       string
 	Start, End Bound
+	Exclude    string // "current row", "group", "ties" or ""
 }
 
 // A Bound is one end of a frame.
@@ -124,7 +125,11 @@ func (f Frame) String() string {
 	if f.Unit == "" {
 		return ""
 	}
-	return fmt.Sprintf("%s between %s and %s", f.Unit, f.Start, f.End)
+	text := fmt.Sprintf("%s between %s and %s", f.Unit, f.Start, f.End)
+	if f.Exclude != "" {
+		text += " exclude " + f.Exclude
+	}
+	return text
 }
 
 // String formats the bound as RQL.
@@ -143,7 +148,7 @@ func (n *Window) describe() string {
 	for i, it := range n.Items {
 		items[i] = withAlias(it.Text(), it.Name)
 		if f := it.Frame; f.Unit != "" &&
-			!(f.Unit == "range" && f.Start.Kind == UnboundedPreceding && f.End.Kind == CurrentRow) {
+			!(f.Unit == "range" && f.Start.Kind == UnboundedPreceding && f.End.Kind == CurrentRow && f.Exclude == "") {
 			items[i] += " over " + f.String()
 		}
 	}

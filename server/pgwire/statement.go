@@ -175,11 +175,8 @@ func (w *words) value() (string, bool) {
 	t := w.tokens[w.at]
 	w.at++
 	switch t.Type {
-	case lex.String:
-		return strings.ReplaceAll(t.Value[1:len(t.Value)-1], "''", "'"), true
-	case lex.Quoted:
-		q := t.Value[:1]
-		return strings.ReplaceAll(t.Value[1:len(t.Value)-1], q+q, q), true
+	case lex.String, lex.Quoted:
+		return lex.Unquote(t.Value), true
 	case lex.Op:
 		if (t.Value == "-" || t.Value == "+") && !w.done() && w.tokens[w.at].Type == lex.Number {
 			w.at++

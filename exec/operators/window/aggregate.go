@@ -40,7 +40,7 @@ func (r *windowRows) aggregate(it *dag.WindowItem) (arrow.Array, error) {
 	if err := a.computeFilter(); err != nil {
 		return nil, err
 	}
-	if a.call.Distinct && a.startsAtPartition() {
+	if a.call.Distinct && a.segments == 1 && a.startsAtPartition() {
 		if err := a.maskRepeatedValues(); err != nil {
 			return nil, err
 		}
@@ -57,6 +57,8 @@ func (r *windowRows) aggregate(it *dag.WindowItem) (arrow.Array, error) {
 func (a *windowAggregate) resultsOfFrames() (arrow.Array, error) {
 	plain := !a.call.Distinct && len(a.call.OrderBy) == 0
 	switch fn := a.call.Fn; {
+	case a.segments > 1:
+		return a.resultsOfSplitFrames(plain)
 	case plain && fn == "count":
 		return a.counts(), nil
 	case plain && pickingFunctions[fn]:

@@ -19,7 +19,7 @@ import (
 func IsHashable(spec *dag.Window) bool {
 	return len(spec.Order) == 0 && !slices.ContainsFunc(spec.Items, func(it dag.WindowItem) bool {
 		if it.Agg == nil || it.Frame.Start.Kind != dag.UnboundedPreceding ||
-			it.Frame.End.Kind != dag.UnboundedFollowing {
+			it.Frame.End.Kind != dag.UnboundedFollowing || it.Frame.Exclude != "" {
 			return true
 		}
 		call := it.Agg.AggCall

@@ -62,7 +62,7 @@ func (a *windowAggregate) aggregateEachFrame() (arrow.Array, error) {
 	defer func() { vec.ReleaseAll(parts) }()
 	for from := 0; from < len(a.from); {
 		to, rows := from, int64(0)
-		for to < len(a.from) && (to == from || rows+int64(a.to[to]-a.from[to]) <= maxRowsPerUpdate) {
+		for to < len(a.from) && (to == from || to%a.segments != 0 || rows+int64(a.to[to]-a.from[to]) <= maxRowsPerUpdate) {
 			rows += int64(a.to[to] - a.from[to])
 			to++
 		}
@@ -86,10 +86,10 @@ func (a *windowAggregate) aggregateFrames(from, to int) (arrow.Array, error) {
 		return nil, err
 	}
 	defer acc.Release()
-	acc.Resize(to - from)
+	acc.Resize((to - from) / a.segments)
 	f := &frameFeeder{a: a, acc: acc}
 	for i := from; i < to; i++ {
-		if err := f.add(uint32(i-from), a.from[i], a.to[i]); err != nil {
+		if err := f.add(a.frameOf(i-from), a.from[i], a.to[i]); err != nil {
 			return nil, err
 		}
 	}

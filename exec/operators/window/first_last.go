@@ -30,6 +30,9 @@ func (a *windowAggregate) pickedValues() (arrow.Array, error) {
 	if err != nil {
 		return nil, err
 	}
+	if a.segments > 1 {
+		idx = pickAmongSegments(idx, a.call.Fn == "last")
+	}
 	return vec.Take(a.w.env.Alloc, a.args[0], idx)
 }
 

@@ -15,7 +15,16 @@ type rowFrames struct {
 	id       []int32 // index of each row's distinct frame
 	from, to []int32 // bounds of each distinct frame
 	inPart   []int32 // partition of each distinct frame
+	// segments is the number of consecutive entries in from, to and inPart that make up one frame.
+	// It is 1 unless the frame has an EXCLUDE clause.
+	segments int
 }
+
+// frameCount returns the number of distinct frames.
+func (f *rowFrames) frameCount() int { return len(f.from) / f.segments }
+
+// frameOf returns the distinct frame that an entry in from and to belongs to.
+func (f *rowFrames) frameOf(segment int) uint32 { return uint32(segment / f.segments) }
 
 // framesOf computes the frame of every row. The result is cached for all functions with the same
 // frame.
@@ -24,7 +33,7 @@ func (r *windowRows) framesOf(f dag.Frame) (*rowFrames, error) {
 	if have := r.known[key]; have != nil {
 		return have, nil
 	}
-	out := &rowFrames{lo: make([]int32, r.n), hi: make([]int32, r.n), id: make([]int32, r.n)}
+	out := &rowFrames{lo: make([]int32, r.n), hi: make([]int32, r.n), id: make([]int32, r.n), segments: 1}
 	var err error
 	if f.Unit == "range" {
 		err = r.setRangeEnds(f, out)
@@ -33,6 +42,9 @@ func (r *windowRows) framesOf(f dag.Frame) (*rowFrames, error) {
 	}
 	if err != nil {
 		return nil, err
+	}
+	if r.known[key] = out; f.Exclude != "" {
+		return out, r.splitFrames(f.Exclude, out)
 	}
 	for at := range r.n {
 		out.hi[at] = max(out.hi[at], out.lo[at])
@@ -44,13 +56,12 @@ func (r *windowRows) framesOf(f dag.Frame) (*rowFrames, error) {
 		}
 		out.id[at] = int32(last)
 	}
-	r.known[key] = out
 	return out, r.w.account.Add(int64(cap(out.from)) * 12)
 }
 
 // frameKey returns a cache key that identifies a frame specification.
 func frameKey(f dag.Frame) string {
-	key := f.Unit
+	key := f.Unit + " " + f.Exclude
 	for _, b := range []dag.Bound{f.Start, f.End} {
 		key += fmt.Sprintf(" %s %d", b.Kind, b.Offset)
 		if b.Limit != nil {

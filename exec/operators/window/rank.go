@@ -168,21 +168,42 @@ func (r *windowRows) nthValue(it *dag.WindowItem) (arrow.Array, error) {
 		defer n.Release()
 		nth, null := vec.Values[int64](n), vec.ValidityOf(n)
 		for at := range idx {
-			if idx[at] = -1; null.Valid(at) && nth[at] >= 1 && nth[at] <= int64(f.hi[at]-f.lo[at]) {
-				idx[at] = f.lo[at] + int32(nth[at]) - 1
+			if idx[at] = -1; null.Valid(at) {
+				idx[at] = f.nthRow(at, nth[at])
 			}
 		}
 		return vec.Take(r.w.env.Alloc, values, idx)
 	}
 	for at := range idx {
-		switch {
-		case f.lo[at] == f.hi[at]:
-			idx[at] = -1
-		case it.Fn == "first_value":
-			idx[at] = f.lo[at]
-		default:
-			idx[at] = f.hi[at] - 1
+		if it.Fn == "first_value" {
+			idx[at] = f.nthRow(at, 1)
+		} else {
+			idx[at] = f.lastRow(at)
 		}
 	}
 	return vec.Take(r.w.env.Alloc, values, idx)
+}
+
+// nthRow returns the row at the 1-based position n in the frame of a row, or -1.
+func (f *rowFrames) nthRow(at int, n int64) int32 {
+	first := int(f.id[at]) * f.segments
+	for i := first; i < first+f.segments && n >= 1; i++ {
+		size := int64(f.to[i] - f.from[i])
+		if n <= size {
+			return f.from[i] + int32(n) - 1
+		}
+		n -= size
+	}
+	return -1
+}
+
+// lastRow returns the last row in the frame of a row, or -1.
+func (f *rowFrames) lastRow(at int) int32 {
+	first := int(f.id[at]) * f.segments
+	for i := first + f.segments - 1; i >= first; i-- {
+		if f.from[i] < f.to[i] {
+			return f.to[i] - 1
+		}
+	}
+	return -1
 }

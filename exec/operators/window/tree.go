@@ -19,7 +19,7 @@ func (a *windowAggregate) aggregateByTree() (arrow.Array, error) {
 		return nil, err
 	}
 	defer acc.Release()
-	acc.Resize(len(a.from))
+	acc.Resize(a.frameCount())
 	if err := a.addFrameEnds(acc); err != nil {
 		return nil, err
 	}
@@ -49,12 +49,12 @@ func (a *windowAggregate) aggregateByTree() (arrow.Array, error) {
 			}
 			base := level.start[a.inPart[i]]
 			if lo[i]&1 == 1 {
-				nodes, groups = append(nodes, base+lo[i]), append(groups, uint32(i))
+				nodes, groups = append(nodes, base+lo[i]), append(groups, a.frameOf(i))
 				lo[i]++
 			}
 			if hi[i]&1 == 1 && lo[i] < hi[i] {
 				hi[i]--
-				nodes, groups = append(nodes, base+hi[i]), append(groups, uint32(i))
+				nodes, groups = append(nodes, base+hi[i]), append(groups, a.frameOf(i))
 			}
 			lo[i], hi[i] = lo[i]/2, hi[i]/2
 			any = any || lo[i] < hi[i]
@@ -94,16 +94,16 @@ func (a *windowAggregate) addFrameEnds(acc expr.Accumulator) error {
 	for i := range a.from {
 		lo, hi := a.wholeLeaves(i)
 		if lo >= hi {
-			if err := f.add(uint32(i), a.from[i], a.to[i]); err != nil {
+			if err := f.add(a.frameOf(i), a.from[i], a.to[i]); err != nil {
 				return err
 			}
 			continue
 		}
 		base := a.parts[a.inPart[i]]
-		if err := f.add(uint32(i), a.from[i], base+lo*leafRows); err != nil {
+		if err := f.add(a.frameOf(i), a.from[i], base+lo*leafRows); err != nil {
 			return err
 		}
-		if err := f.add(uint32(i), base+hi*leafRows, a.to[i]); err != nil {
+		if err := f.add(a.frameOf(i), base+hi*leafRows, a.to[i]); err != nil {
 			return err
 		}
 	}
