@@ -16,12 +16,13 @@ func (cat *catalog) planForEarlierServers(err error) bool {
 }
 
 // withTypesAllServersKnow replaces the column types that the previous release does not support.
-// Currently, that means replacing JSON with STRING.
+// Currently, that means replacing JSON, TIME and UUID with STRING.
 func (cat *catalog) withTypesAllServersKnow(t *analyze.Table) *analyze.Table {
 	if !cat.forEarlierServers || t.HasNoRows {
 		return t
 	}
-	texts, columns := t.Schema.WithStringsForJSON(), t.Options.Columns.WithStringsForJSON()
+	texts, columns := t.Schema.WithStringsForJSON().WithoutDomains(),
+		t.Options.Columns.WithStringsForJSON().WithoutDomains()
 	for i, f := range texts {
 		if _, given, _ := columns.Index(f.Name); !given && !f.Type.Equal(t.Schema[i].Type) {
 			columns = append(columns, f)

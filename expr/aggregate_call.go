@@ -46,6 +46,7 @@ func NewAgg(name string, args []Expr, distinct bool, filter Expr, orderBy []Sort
 		}
 		return nil, &FuncError{Fn: name, Args: typesOf(args), Suggest: suggestFunction(name), Arg: -1}
 	}
+	f, args = aggregateVariant(f, args)
 	if f.Impl.BoolAsInt && len(args) == 1 && args[0].Type().Kind == types.Bool {
 		cast, err := NewCast(args[0], types.INT, false)
 		if err != nil {
@@ -79,6 +80,24 @@ func NewAgg(name string, args []Expr, distinct bool, filter Expr, orderBy []Sort
 		c.OrderBy = orderBy
 	}
 	return c, nil
+}
+
+// aggregateVariant returns the aggregate that implements f for the given arguments. The variants
+// have their own names because the planner and the operators have special plans for min, max,
+// arg_min, arg_max and avg.
+func aggregateVariant(f *functions.Entry, args []Expr) (*functions.Entry, []Expr) {
+	switch n := len(args); {
+	case n == 2 && (f.Name == "min" || f.Name == "max") && args[1].Type().IsInt(),
+		n == 3 && (f.Name == "arg_min" || f.Name == "arg_max"):
+		return aggEntries()[f.Name+"_n"], args
+	case n == 1 && f.Name == "avg" && args[0].Type().IsTemporal():
+		return aggEntries()["avg_timestamp"], args
+	case n > 0 && f.Name == "string_agg":
+		if k := args[0].Type().Kind; k != types.String && k != types.Bytes {
+			return f, append([]Expr{MustBuild(NewCast(args[0], types.STRING, false))}, args[1:]...)
+		}
+	}
+	return f, args
 }
 
 // Inputs returns the expressions that the caller must evaluate for Update: the arguments followed

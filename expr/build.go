@@ -89,7 +89,7 @@ func widestElement(t types.Type) int {
 // isZoned reports whether l is a TIMESTAMP or a string with an explicit time zone.
 func isZoned(l *Literal) bool {
 	if s, ok := l.Value.(string); ok {
-		w, _ := text.ParseWritten([]byte(strings.TrimSpace(s)))
+		w, _ := text.ParseLooseTimestamp([]byte(strings.TrimSpace(s)))
 		return w.Zoned
 	}
 	return l.T.Kind == types.Timestamp
@@ -123,6 +123,11 @@ func commonType(es []Expr) (types.Type, error) {
 	}
 	if t.Kind == types.Null && texts {
 		t = types.STRING
+	}
+	for _, e := range es {
+		if t.Domain != types.NoDomain && isTextLiteral(e) {
+			t = functions.TypeWithText(t, e.(*Literal).Value.(string))
+		}
 	}
 	return t, nil
 }

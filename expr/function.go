@@ -63,7 +63,7 @@ func IsReplaceable(name string) bool {
 	if !ok {
 		e = aggEntries()[strings.ToLower(name)]
 	}
-	return e != nil && e.Replaceable
+	return e != nil && e.IsReplaceableAs(strings.ToLower(name))
 }
 
 // IsAggregate reports whether name is an aggregate function.
@@ -81,13 +81,12 @@ var functionsElsewhere = map[string]string{
 	"approx_percentile": "approx_quantile", "percentile": "quantile_cont", "percentile_approx": "approx_quantile",
 	"charindex": "position", "locate": "position",
 	"date_format": "strftime", "format_date": "strftime", "format_datetime": "strftime", "format_timestamp": "strftime",
-	"to_char":    "strftime",
 	"date_parse": "strptime", "parse_date": "strptime", "parse_datetime": "strptime", "parse_timestamp": "strptime",
-	"str_to_date": "strptime",
-	"to_date":     "strptime", "unix_timestamp": "epoch",
-	"collect_list": "list", "collect_set": "list", "group_array": "list",
+	"str_to_date":    "strptime",
+	"unix_timestamp": "epoch",
+	"collect_list":   "list", "collect_set": "list", "group_array": "list",
 	"from_unixtime": "make_timestamp", "timestamp_seconds": "make_timestamp",
-	"regexp_like": "regexp_matches", "regexp_substr": "regexp_extract", "rlike": "regexp_matches",
+	"rlike":       "regexp_matches",
 	"safe_divide": "nullif", "size": "length",
 	"timestamp_diff": "date_diff", "datetime_diff": "date_diff", "timestamp_trunc": "date_trunc",
 	"datetime_trunc": "date_trunc",

@@ -32,6 +32,9 @@ func NewCall(name string, args ...Expr) (Expr, error) {
 	if !ok {
 		return nil, &FuncError{Fn: name, Args: typesOf(args), Suggest: suggestFunction(name), Arg: -1}
 	}
+	if x, err := equivalentCall(e.Name, args); x != nil || err != nil {
+		return x, err
+	}
 	switch e.Name {
 	case "list_extract":
 		if len(args) == 2 && args[1].Type().Kind == types.String && hasPairs(args[0].Type()) {
@@ -128,7 +131,7 @@ func overloadOf(c *Call) (*functions.Entry, *functions.Overload, error) {
 
 func isTextLiteral(a Expr) bool {
 	l, ok := a.(*Literal)
-	return ok && l.T.Kind == types.String && l.Value != nil
+	return ok && l.T.IsPlainString() && l.Value != nil
 }
 
 // describeArgs converts expressions to the form used by overload resolution.

@@ -46,6 +46,9 @@ func InZone(e Expr, zone string) Expr {
 // dependsOnZone reports whether the result of c depends on the time zone.
 func dependsOnZone(c *Call) bool {
 	f, ok := lookup(c.Fn)
+	if c.Fn == "to_timestamp" { // only when it parses a string
+		return len(c.Args) == 2
+	}
 	if !ok || !f.UsesTimeZone {
 		return false
 	}

@@ -99,7 +99,7 @@ func (c *cursor) word(t lexer.Token) ast.Expr {
 			s := c.next()
 			return &ast.TypedLit{Span: c.span(t.Pos), Type: up, Value: lex.Unquote(s.Value)}
 		case ahead.Type == lex.String && typesOfText[up], up == "TIMESTAMP" && c.isLongTypeOfText(ahead),
-			up == "DOUBLE" && c.isLongTypeOfText(ahead):
+			(up == "DOUBLE" || up == "TIME") && c.isLongTypeOfText(ahead):
 			typ := c.typeName()
 			text := c.next()
 			return &ast.Cast{

@@ -161,7 +161,7 @@ var typesOfText = map[string]bool{
 	"VARCHAR": true, "BOOL": true, "BOOLEAN": true,
 	"INT": true, "INTEGER": true, "BIGINT": true, "SMALLINT": true, "INT2": true, "INT4": true, "INT8": true,
 	"FLOAT": true, "FLOAT4": true, "FLOAT8": true, "REAL": true,
-	"OID": true, "REGCLASS": true, "REGTYPE": true,
+	"OID": true, "REGCLASS": true, "REGTYPE": true, "TIME": true, "UUID": true, "BLOB": true,
 }
 
 // sqlArgument returns an error if t starts an unsupported SQL clause inside the arguments of a

@@ -104,14 +104,17 @@ func (c *cursor) longTypeName(first string) string {
 		return "DOUBLE"
 	case first == "CHARACTER" && c.acceptWord("VARYING"), first == "CHAR" && c.acceptWord("VARYING"):
 		return "VARCHAR"
-	case first == "TIMESTAMP" && (c.isWord("WITH") || c.isWord("WITHOUT")) &&
+	case (first == "TIMESTAMP" || first == "TIME") && (c.isWord("WITH") || c.isWord("WITHOUT")) &&
 		strings.EqualFold(c.peek2().Value, "TIME"):
 		zoned := c.isWord("WITH")
 		c.next()
 		c.next()
 		c.expectWord("ZONE", "after TIME")
-		if zoned {
-			return "TIMESTAMPTZ"
+		switch {
+		case zoned:
+			return first + "TZ"
+		case first == "TIME":
+			return first
 		}
 		return "DATETIME"
 	}

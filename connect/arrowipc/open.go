@@ -8,7 +8,7 @@
 //
 // Arrow types that RQL lacks are mapped to the closest RQL type:
 //   - Unsigned integers become the next wider signed type, and UINT64 becomes DECIMAL(20,0).
-//   - Times of day and UUIDs become strings.
+//   - Times of day and UUIDs become TIME and UUID, which are stored as strings.
 //   - Durations become INTERVAL.
 //   - MAP becomes LIST<STRUCT<key, value>>.
 //   - Timestamps of any unit become microseconds in UTC, with finer digits truncated.

@@ -103,7 +103,7 @@ func (r *schemaReader) field(t flat.Table, depth int) (*field, error) {
 		return nil, err
 	}
 	if f.layout == fixed && f.width == 16 && extension(t) == "arrow.uuid" {
-		f.typ, f.convert = types.STRING, asUUID
+		f.typ, f.convert = types.UUID, asUUID
 	}
 	if f.typ.Kind == types.String && extension(t) == "arrow.json" {
 		f.typ = types.JSON
@@ -337,9 +337,9 @@ func (f *field) setTime(number int8, t flat.Table) error {
 		}
 	case 9:
 		if t.Int32(1, 32) == 32 {
-			f.fixed(4, types.STRING, timesOfDay[int32](unit))
+			f.fixed(4, types.TIME, timesOfDay[int32](unit))
 		} else {
-			f.fixed(8, types.STRING, timesOfDay[int64](unit))
+			f.fixed(8, types.TIME, timesOfDay[int64](unit))
 		}
 	case 10:
 		typ := types.TIMESTAMP

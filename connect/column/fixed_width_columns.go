@@ -96,7 +96,9 @@ func converterOf(alloc memory.Allocator, t types.Type, details ColumnDetails, or
 	case types.Bytes:
 		return &viewColumn{fixedVector: newVector[view](alloc, ordinal), dt: arrow.BinaryTypes.BinaryView}
 	}
-	return &viewColumn{fixedVector: newVector[view](alloc, ordinal), dt: arrow.BinaryTypes.StringView, utf8: true}
+	return &viewColumn{
+		fixedVector: newVector[view](alloc, ordinal), dt: arrow.BinaryTypes.StringView, utf8: true, domain: t.Domain,
+	}
 }
 
 // timestampParser returns a parser for TIMESTAMP values. Values without an offset are interpreted

@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/expr/text"
+	"github.com/rainsql/rainsql/expr/types"
 )
 
 // view is an arrow.ViewHeader stored as two words. The lo field holds the length and the first four
@@ -36,6 +37,7 @@ var inlineMask = func() (m [inlineMax + 1]view) {
 type viewColumn struct {
 	fixedVector[view]
 	dt      arrow.DataType
+	domain  types.Domain // if set, the values are converted to the canonical text of a TIME or UUID
 	utf8    bool
 	json    bool // the spans hold raw JSON values, and Escaped spans need to be normalized
 	quoted  bool // unquoted values are invalid
@@ -56,6 +58,9 @@ func (c *viewColumn) Convert(t *ChunkText, spans []Span, at int) int {
 	check := c.utf8 && t.High
 	if !c.utf8 && !t.RawBytes && text.HasByteEscape(t.Data) {
 		return c.convertBytes(t, spans, at)
+	}
+	if c.domain != types.NoDomain {
+		return c.convertDomain(t, spans, at)
 	}
 	if c.json && !t.CheckedJSON {
 		return c.convertJSON(t, spans, at)
@@ -94,6 +99,22 @@ func (c *viewColumn) convertBytes(t *ChunkText, spans []Span, at int) int {
 		}
 		c.scratch = text.UnescapeBytes(c.scratch[:0], t.value(s))
 		c.vals[at+i] = c.copyValue(t, c.scratch)
+	}
+	return -1
+}
+
+// convertDomain implements Convert for TIME and UUID. Empty strings become NULL.
+func (c *viewColumn) convertDomain(t *ChunkText, spans []Span, at int) int {
+	for i, s := range spans {
+		if s.Kind() == Null || len(s.Bytes(t.Data)) == 0 {
+			c.setNull(at + i)
+			continue
+		}
+		canonical, ok := text.AppendCanonical(c.scratch[:0], c.domain, t.value(s))
+		if c.scratch = canonical; !ok {
+			return i
+		}
+		c.vals[at+i] = c.copyValue(t, canonical)
 	}
 	return -1
 }

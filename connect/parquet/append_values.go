@@ -12,6 +12,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect/parquet/internal/codec"
 	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
+	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
 )
@@ -46,6 +47,9 @@ func (w *leafWriter) valueWriter(a arrow.Array) (func(i int32) error, error) {
 	if a.DataType().ID() == arrow.NULL {
 		return func(int32) error { return nil }, nil
 	}
+	if w.domain != types.NoDomain && vec.HasLayoutOf(a.DataType(), types.STRING) {
+		return w.domainValues(a), nil
+	}
 	if have, err := types.FromArrow(a.DataType()); err != nil || !have.Equal(w.typ) {
 		return nil, wrongLayout(a, w.typ)
 	}
@@ -75,6 +79,28 @@ func (w *leafWriter) valueWriter(a arrow.Array) (func(i int32) error, error) {
 		return w.texts(a), nil
 	}
 	return nil, wrongLayout(a, w.typ)
+}
+
+// domainValues returns a function that writes the text of a TIME or UUID in its binary form.
+func (w *leafWriter) domainValues(a arrow.Array) func(i int32) error {
+	r := vec.Strings(a)
+	return func(i int32) error {
+		v := r.At(int(i))
+		if w.domain == types.TimeDomain {
+			us, ok := text.ParseTimeOfDay(v)
+			if !ok {
+				return fmt.Errorf("%.60q is not a valid TIME", v)
+			}
+			w.number(uint64(us), 8)
+			return nil
+		}
+		id, ok := text.ParseUUID(v)
+		if !ok {
+			return fmt.Errorf("%.60q is not a valid UUID", v)
+		}
+		w.text(id[:])
+		return nil
+	}
 }
 
 func put4[T vec.FixedWidth](w *leafWriter, a arrow.Array, bits func(T) uint32) func(i int32) error {

@@ -140,7 +140,7 @@ func readBytes(e meta.Element, width int) (leafReading, error) {
 		return ofBytes(width, types.FLOAT32, recast.ParseHalfFloat), nil
 	case e.Logical == meta.UUID && width == 16:
 		r := texts(types.BYTES, width)
-		r.typ = types.STRING
+		r.typ = types.UUID
 		r.finish = releasingInput(func(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 			return recast.FormatUUIDs(mem, a)
 		})
@@ -175,10 +175,10 @@ func releasingInput(
 	}
 }
 
-// timeOfDay changes a leafReading so that it formats microseconds since midnight as strings,
-// because RQL has no TIME type.
+// timeOfDay changes a leafReading so that it formats microseconds since midnight as the text of
+// a TIME.
 func timeOfDay(r leafReading) leafReading {
-	r.typ = types.STRING
+	r.typ = types.TIME
 	r.finish = releasingInput(func(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 		return recast.FormatTimesOfDay(mem, a), nil
 	})

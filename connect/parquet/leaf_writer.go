@@ -21,6 +21,7 @@ const (
 
 // leafWriter builds the column chunks of one leaf, one row group at a time.
 type leafWriter struct {
+	domain         types.Domain // of the input, if it is a TIME or UUID; see storedType
 	typ            types.Type
 	elem           meta.Element
 	path           []string

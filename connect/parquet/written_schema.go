@@ -92,9 +92,21 @@ func (p *schemaWriter) field(f types.Field, path []string, def, rep int) (*writt
 	e.IsLeaf = true
 	chooseStorage(f.Type, &e)
 	p.elems = append(p.elems, e)
-	w.leaf = newLeafWriter(f.Type, e, path, uint8(def), uint8(rep))
+	w.leaf = newLeafWriter(storedType(f.Type), e, path, uint8(def), uint8(rep))
+	w.leaf.domain = f.Type.Domain
 	p.leaves = append(p.leaves, w.leaf)
 	return w, nil
+}
+
+// storedType returns the type whose encoding and statistics are used for values of type t.
+func storedType(t types.Type) types.Type {
+	switch t.Domain {
+	case types.TimeDomain:
+		return types.INT
+	case types.UUIDDomain:
+		return types.BYTES
+	}
+	return t
 }
 
 // chooseStorage chooses how values of a scalar type are stored.
@@ -125,7 +137,14 @@ func chooseStorage(t types.Type, e *meta.Element) {
 			e.Physical, e.Length = meta.FixedByteArray, 16
 		}
 	case types.String:
-		e.Physical, e.Logical = meta.ByteArray, meta.String
+		switch t.Domain {
+		case types.TimeDomain:
+			e.Physical, e.Logical, e.LocalTime = meta.Int64, meta.TimeMicros, true
+		case types.UUIDDomain:
+			e.Physical, e.Logical, e.Length = meta.FixedByteArray, meta.UUID, 16
+		default:
+			e.Physical, e.Logical = meta.ByteArray, meta.String
+		}
 	case types.Json:
 		e.Physical, e.Logical = meta.ByteArray, meta.JSON
 	case types.Bytes:

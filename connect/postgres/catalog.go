@@ -101,6 +101,7 @@ const (
 	oidBpchar      = 1042
 	oidVarchar     = 1043
 	oidDate        = 1082
+	oidTime        = 1083
 	oidTimestamp   = 1114
 	oidTimestamptz = 1184
 	oidInterval    = 1186
@@ -117,7 +118,8 @@ func builtInType(oid uint32, modifier int32) (types.Type, bool) {
 	t, ok := map[uint32]types.Type{
 		oidBool: types.BOOL, oidBytea: types.BYTES, oidInt2: types.INT16, oidInt4: types.INT32, oidInt8: types.INT,
 		oidOID: types.INT, oidFloat4: types.FLOAT32, oidFloat8: types.FLOAT, oidJSON: types.JSON, oidJSONB: types.JSON,
-		oidText: types.STRING, oidBpchar: types.STRING, oidVarchar: types.STRING, oidUUID: types.STRING,
+		oidText: types.STRING, oidBpchar: types.STRING, oidVarchar: types.STRING, oidUUID: types.UUID,
+		oidTime: types.TIME,
 		oidDate: types.DATE, oidTimestamp: types.DATETIME, oidTimestamptz: types.TIMESTAMP, oidInterval: types.INTERVAL,
 	}[oid]
 	return t, ok

@@ -19,6 +19,8 @@ import (
 // sqlType returns the PostgreSQL type of a new column.
 func sqlType(t types.Type) string {
 	switch {
+	case t.Domain != types.NoDomain:
+		return strings.ToLower(t.String())
 	case t.Kind == types.Decimal:
 		return fmt.Sprintf("numeric(%d,%d)", t.Precision, t.Scale)
 	case t.Kind == types.List && !t.Elem.IsNested():
@@ -43,7 +45,7 @@ func newFormatter(t, to types.Type, zone *text.Zone) formatter {
 	switch isJSON := to.Kind == types.Json; {
 	case t.Kind == types.List && to.Kind == types.List:
 		return arrayFormatter(newFormatter(*t.Elem, *to.Elem, zone))
-	case t.Kind == types.Json, isJSON && t.Kind != types.String:
+	case t.Kind == types.Json, isJSON && !t.IsPlainString():
 		// a string is excluded here, so that it is parsed as JSON, as in a cast
 		return text.AppendJSON
 	case t.IsNumeric() && to.IsInt(): // PostgreSQL does not accept 2.0 as an integer

@@ -25,8 +25,8 @@ var modest = map[string]string{
 	"arg_max": "list_aggregate(" + givenList + ", 'max')", "arg_min": "list_aggregate(" + givenList + ", 'min')",
 	"array_pop_back": "array_pop_back(" + givenList + ")", "array_pop_front": "array_pop_front(" + givenList + ")",
 	"chr": "chr(128512)", "coalesce": "coalesce(NULL, " + givenText + ")", "dayname": "dayname(DATE '2026-01-28')",
-	"monthname": "monthname(DATE '2026-09-28')",
-	"decode":    "decode(encode(" + givenText + "))", "encode": "decode(encode(" + givenText + "))",
+	"monthname":    "monthname(DATE '2026-09-28')",
+	"decode":       "decode(encode(" + givenText + "))",
 	"flatten":      "flatten([" + givenList + "])",
 	"format_bytes": "format_bytes(-9223372036854775807)", "format_fixed": "format_fixed(-1e308, 30)",
 	"pg_sleep": "pg_sleep(0)",
@@ -64,6 +64,18 @@ var modest = map[string]string{
 	"url_extract_fragment":  "url_extract_fragment('#' || " + givenText + ")",
 	"url_extract_parameter": "url_extract_parameter('?q=' || " + givenText + ", 'q')",
 	"url_decode":            "url_decode(" + givenText + ")", "unhex": "unhex(repeat('41', 100000))",
+
+	"list_reduce": "list_reduce(range(100), (a, x) -> a + x)", "sha1": "sha1(" + givenText + ")",
+	"to_base": "to_base(1, 2, 64)", "convert_to": "decode(convert_to(" + givenText + ", 'UTF8'))",
+	"regexp_substr": "regexp_substr(" + givenText + ", '.*')", "json_typeof": "json_typeof('1')",
+	"json_remove":             "json_remove(to_json(" + givenList + "), '$[0]')",
+	"json_strip_nulls":        "json_strip_nulls(to_json(" + givenList + "))",
+	"jsonb_extract_path":      "jsonb_extract_path(to_json([" + givenText + "]), '0')",
+	"jsonb_extract_path_text": "jsonb_extract_path_text(to_json([" + givenText + "]), '0')",
+	"min_n":                   "list_aggregate(" + givenList + ", 'min_n', 1000000)",
+	"max_n":                   "list_aggregate(" + givenList + ", 'max_n', 1000000)",
+	"arg_min_n":               "list_aggregate(" + givenList + ", 'arg_min_n', 1, 1000000)",
+	"arg_max_n":               "list_aggregate(" + givenList + ", 'arg_max_n', 1, 1000000)",
 }
 
 // grows reports whether function f can return a variable-size value.
@@ -71,7 +83,7 @@ func grows(f expr.Function) bool {
 	for _, s := range f.Signatures {
 		_, result, _ := strings.Cut(s, "-> ")
 		switch result {
-		case "BOOL", "INT", "FLOAT", "DECIMAL", "DATE", "TIMESTAMP", "DATETIME", "INTERVAL", "LIST<NULL>":
+		case "BOOL", "INT", "FLOAT", "DECIMAL", "DATE", "TIMESTAMP", "DATETIME", "INTERVAL", "LIST<NULL>", "TIME", "UUID":
 		default:
 			return true
 		}

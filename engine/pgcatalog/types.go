@@ -52,6 +52,12 @@ func TypeOID(t types.Type) (oid int64, length, modifier int) {
 	if own := catalogTypes()[t.Catalog]; t.Catalog != "" && own.oid != 0 {
 		return own.oid, own.length, -1
 	}
+	switch t.Domain {
+	case types.TimeDomain:
+		return 1083, 8, -1
+	case types.UUIDDomain:
+		return 2950, 16, -1
+	}
 	switch t.Kind {
 	case types.Bool:
 		return 16, 1, -1

@@ -143,7 +143,7 @@ func (st *continuousQuery) checkKeptColumns(ctx context.Context, g *dag.Graph) e
 			if err != nil {
 				continue // prefer the epoch's own error
 			}
-			same := src.Schema().WithTimestamps().Equal(scan.Stored.WithTimestamps())
+			same := src.Schema().WithTimestamps().WithoutDomains().Equal(scan.Stored.WithTimestamps().WithoutDomains())
 			if _ = src.Close(); !same {
 				return cannotResumeError(
 					errors.New("the edited query uses different aggregates, but the checkpoint contains only " +

@@ -55,7 +55,7 @@ func newSplitQueue(
 	}
 	switch have := src.Schema(); {
 	case have.Equal(s.Stored):
-	case have.WithTimestamps().Equal(s.Stored.WithTimestamps()):
+	case have.WithTimestamps().WithoutDomains().Equal(s.Stored.WithTimestamps().WithoutDomains()):
 		src = clockTypeSource{src, s.Stored}
 	default:
 		return nil, errors.Join(fmt.Errorf("%s: %s; run the query again", s.Path, columnsChangedReason), src.Close())

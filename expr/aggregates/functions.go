@@ -106,8 +106,8 @@ func Functions() []*Function {
 			ignoreDistinct(),
 		agg("list", "collects all values, including NULLs, into a list", "list(x)", "[1,2,3]", "T -> LIST<T>").
 			withAliases("array_agg").withCollectedRows(collectList),
-		agg("string_agg", "concatenates strings with a separator (a comma by default)", "string_agg(x::STRING, '-')",
-			"1-2-3", "STRING -> STRING", "STRING, STRING -> STRING").
+		agg("string_agg", "concatenates values as strings with a separator (a comma by default)",
+			"string_agg(x::STRING, '-')", "1-2-3", "STRING -> STRING", "STRING, STRING -> STRING", "BYTES, BYTES -> BYTES").
 			withAliases("listagg", "group_concat").withCollectedRows(collectText),
 		agg("median", "median: the middle value, or the average of the two middle values", "median(x)", "2.0",
 			"FLOAT -> FLOAT", "TIMESTAMP -> TIMESTAMP", "INTERVAL -> INTERVAL").withUnorderedValues(newQuantiles),
@@ -127,7 +127,15 @@ func Functions() []*Function {
 		agg("approx_quantile", "approximate quantile (percentile), computed in constant memory with a t-digest",
 			"approx_quantile(x, 0.5)", "2.0", "FLOAT, FLOAT -> FLOAT").
 			withGroupState(stateOf(types.BYTES), newDigest),
-	}, momentEntries(), pairEntries(), regressionEntries())
+	}, momentEntries(), pairEntries(), regressionEntries(), replaceable(slices.Concat(
+		bitEntries(), shapeEntries(), averageEntries(), topEntries(), jsonEntries())))
+}
+
+func replaceable(list []*Function) []*Function {
+	for _, f := range list {
+		f.Replaceable = true
+	}
+	return list
 }
 
 func (f *Function) withPartialStates() *Function {

@@ -43,7 +43,7 @@ func CheckCast(from, to types.Type) error {
 // CastCanFail reports whether the conversion fails for some values.
 func CastCanFail(from, to types.Type) bool {
 	switch {
-	case from.Equal(to), from.Kind == types.Null, to.Kind == types.String, to.Kind == types.Json:
+	case from.Equal(to), from.Kind == types.Null, to.IsPlainString(), to.Kind == types.Json:
 		return false
 	case from.Kind == types.List && to.Kind == types.List:
 		return CastCanFail(*from.Elem, *to.Elem)
@@ -82,7 +82,7 @@ func CastCanFail(from, to types.Type) bool {
 // is set.
 func Cast(mem memory.Allocator, a arrow.Array, from, to types.Type, try bool, zone string) (arrow.Array, error) {
 	switch {
-	case from.Equal(to):
+	case from.Equal(to), from.Kind == types.String && to.IsPlainString():
 		a.Retain()
 		return a, nil
 	case a.DataType().ID() == arrow.NULL:
@@ -214,6 +214,9 @@ func conversionKernel[A, R any](a argumentReader[A], r resultWriter[R], try bool
 func castKernel(from, to types.Type, try bool) kernel {
 	switch to.Kind {
 	case types.String:
+		if to.Domain != types.NoDomain {
+			return domainKernel(from, to, try)
+		}
 		return printKernel(from)
 	case types.Json:
 		return writeJSON

@@ -102,13 +102,17 @@ func parseKernel(to types.Type, try bool) kernel {
 			return text.ParseDecimal(s, to.Precision, to.Scale)
 		}))
 	case types.Date:
-		return parsingKernel(to, dateOut, try, text.ParseDay)
+		return parsingKernel(to, dateOut, try, text.ParseLooseDay)
 	case types.Timestamp:
 		return parseTimestamps(to, try)
 	case types.Datetime:
-		return parsingKernel(to, stampOut, try, text.ParseDatetime)
+		return parsingKernel(to, stampOut, try, text.ParseLooseDatetime)
 	case types.Interval:
 		return parsingKernel(to, intervalOut, try, text.ParseInterval)
+	case types.String:
+		if to.Domain != types.NoDomain {
+			return canonicalKernel(to, try)
+		}
 	case types.Bytes:
 		return conversionKernel(bytesIn, bytesOut, try, unescape)
 	}
@@ -239,6 +243,8 @@ func parseHint(s []byte, t types.Type) string {
 		return cmp.Or(spelledHint(s, "::DATE"), "use the format YYYY-MM-DD, parse other formats with strptime, or ")
 	case t.HasClock():
 		return cmp.Or(spelledHint(s, ""), "use the format YYYY-MM-DD hh:mm:ss, parse other formats with strptime, or ")
+	case t.Domain == types.TimeDomain:
+		return "use the format hh:mm:ss, or "
 	case t.Kind == types.Interval:
 		return "write an interval such as '10 minutes' or '1 month', or "
 	case !t.IsNumeric() || len(s) > 60:

@@ -39,14 +39,18 @@ var datePartDescriptions = [...]string{
 func dateFunctions() []*Entry {
 	parts := newEntry("date_part",
 		"extracts a field, such as year, from a date, timestamp or interval; also written extract(year FROM d); "+
-			"epoch is returned as FLOAT", "date_part('year', DATE '2026-01-31')", "2026").alias("extract", "datepart").
-		addFailingOverload("STRING, TIMESTAMP -> INT", partKernel(stampIn, inZone(partsOf), epochOf)).
+			"epoch and julian are returned as FLOAT", "date_part('year', DATE '2026-01-31')", "2026").alias("extract", "datepart").
+		addFailingOverload("STRING, TIMESTAMP -> INT", withJulian(partKernel(stampIn, inZone(partsOf), epochOf))).
 		setResultType(partType).setArgumentCheck(checkPart).
 		addFailingOverload("STRING, INTERVAL -> INT",
 			partKernel(intervalIn, tryBinaryKernel(textIn, intervalIn, intOut, intervalPart), intervalSeconds)).
-		setResultType(partType).setArgumentCheck(checkIntervalPart)
+		setResultType(partType).setArgumentCheck(checkIntervalPart).
+		addFailingOverload("STRING, TIME -> INT",
+			partKernel(timeIn, tryBinaryKernel(textIn, timeIn, intOut, timePart), timeSeconds)).
+		setResultType(partType).setArgumentCheck(checkTimePart)
 	trunc := newEntry("date_trunc",
-		"truncates a date, timestamp or interval to a unit such as year, month, week, day or hour",
+		"truncates a date, timestamp or interval to a unit such as year, month, week, day or hour, in the "+
+			"session's time zone or the one in the third argument",
 		"date_trunc('month', DATE '2026-01-31')", "2026-01-01").alias("datetrunc").
 		addFailingOverload("STRING, DATE -> DATE",
 			tryBinaryKernel(textIn, dateIn, dateOut, func(name string, d arrow.Date32) (arrow.Date32, error) {
@@ -59,7 +63,8 @@ func dateFunctions() []*Entry {
 			})).setArgumentCheck(checkUnit).
 		addFailingOverload("STRING, TIMESTAMP -> TIMESTAMP", inZone(truncateTimestamps)).setArgumentCheck(checkUnit).
 		addFailingOverload("STRING, INTERVAL -> INTERVAL",
-			tryBinaryKernel(textIn, intervalIn, intervalOut, truncateInterval)).setArgumentCheck(checkUnit)
+			tryBinaryKernel(textIn, intervalIn, intervalOut, truncateInterval)).setArgumentCheck(checkUnit).
+		addFailingOverload("STRING, TIMESTAMP, STRING -> TIMESTAMP", truncateInNamedZone).setZoneArgument(2)
 	out := []*Entry{
 		parts, trunc,
 		newEntry("date_diff", "number of unit boundaries between two timestamps; weeks are counted as periods of "+
@@ -70,23 +75,30 @@ func dateFunctions() []*Entry {
 						return 0, errDateRange
 					}
 					return p.boundaries(a, b), nil
-				}))).setArgumentCheck(checkUnit),
+				}))).setArgumentCheck(checkUnit).
+			addFailingOverload("STRING, TIME, TIME -> INT", timeDifference(false)).setArgumentCheck(checkTimePart),
 		newEntry("date_sub", "number of complete units between two timestamps",
 			"date_sub('month', DATE '2026-01-31', DATE '2026-03-01')", "1").alias("datesub").
 			addFailingOverload("STRING, TIMESTAMP, TIMESTAMP -> INT", inZone(dateDifferenceKernel(wholeUnits))).
-			setArgumentCheck(checkUnit),
+			setArgumentCheck(checkUnit).
+			addFailingOverload("STRING, TIME, TIME -> INT", timeDifference(true)).setArgumentCheck(checkTimePart),
 		newEntry("date_add", "adds an interval to a date or timestamp",
 			"date_add(DATE '2026-01-31', INTERVAL '1 month')", "2026-02-28 00:00:00").
 			addFailingOverload("TIMESTAMP, INTERVAL -> TIMESTAMP", inZone(addToTimestamps)),
-		newEntry("make_date", "creates a date from a year, month and day", "make_date(2026, 1, 31)", "2026-01-31").
-			addFailingOverload("INT, INT, INT -> DATE", tryTernaryKernel(intIn, intIn, intIn, dateOut, makeDate)),
+		newEntry("make_date", "creates a date from a year, month and day, or from days since 1970-01-01",
+			"make_date(2026, 1, 31)", "2026-01-31").
+			addFailingOverload("INT, INT, INT -> DATE", tryTernaryKernel(intIn, intIn, intIn, dateOut, makeDate)).
+			addFailingOverload("INT -> DATE",
+				tryUnaryKernel(intIn, dateOut, func(days int64) (arrow.Date32, error) { return addDays(0, days) })),
 		newEntry("make_timestamp", "creates a timestamp from a year, month, day, hour, minute and second, or from "+
 			"microseconds since the Unix epoch", "make_timestamp(2026, 1, 31, 10, 0, 0.5)", "2026-01-31 10:00:00.5").
 			addFailingOverload("INT, INT, INT, INT, INT, FLOAT -> TIMESTAMP", makeTimestamp).
 			addOverload("INT -> TIMESTAMP", reinterpretMicros),
-		newEntry("to_timestamp", "converts seconds since the Unix epoch (1970-01-01 UTC) to a timestamp",
+		newEntry("to_timestamp", "converts seconds since the Unix epoch (1970-01-01 UTC) to a timestamp, or parses a "+
+			"string with a to_char template",
 			"to_timestamp(1.5)", "1970-01-01 00:00:01.5").
-			addFailingOverload("FLOAT -> TIMESTAMP", tryUnaryKernel(floatIn, stampOut, fromSeconds)),
+			addFailingOverload("FLOAT -> TIMESTAMP", tryUnaryKernel(floatIn, stampOut, fromSeconds)).
+			addFailingOverload("STRING, STRING -> TIMESTAMP", parseWithTemplate).setArgumentCheck(checkDateTemplate),
 		newEntry("epoch_ms", "milliseconds since the Unix epoch; given an INT, converts milliseconds to a timestamp",
 			"epoch_ms(TIMESTAMP '1970-01-01 00:00:01')", "1000").
 			addOverload("TIMESTAMP -> INT",
@@ -95,14 +107,7 @@ func dateFunctions() []*Entry {
 				unaryKernel(intervalIn, intOut, func(v arrow.MonthDayNanoInterval) int64 {
 					return intervalMicros(v) / 1000
 				})).
-			addFailingOverload("INT -> TIMESTAMP",
-				tryUnaryKernel(intIn, stampOut, func(ms int64) (arrow.Timestamp, error) {
-					us, ok := mulInts(ms, 1000)
-					if !ok {
-						return 0, errDateRange
-					}
-					return arrow.Timestamp(us), nil
-				})),
+			addFailingOverload("INT -> TIMESTAMP", tryUnaryKernel(intIn, stampOut, fromMilliseconds)),
 		newEntry("epoch_us", "microseconds since the Unix epoch",
 			"epoch_us(TIMESTAMP '1970-01-01 00:00:01')", "1000000").
 			addOverload("TIMESTAMP -> INT", reinterpretMicros).
@@ -110,7 +115,8 @@ func dateFunctions() []*Entry {
 		newEntry("epoch", "seconds since the Unix epoch (Unix time), including the fraction",
 			"epoch(TIMESTAMP '1970-01-01 00:00:01.5')", "1.5").
 			addOverload("TIMESTAMP -> FLOAT", tryUnaryKernel(stampIn, floatOut, nullIfInfinite(epochOf))).
-			addOverload("INTERVAL -> FLOAT", unaryKernel(intervalIn, floatOut, intervalSeconds)),
+			addOverload("INTERVAL -> FLOAT", unaryKernel(intervalIn, floatOut, intervalSeconds)).
+			addOverload("TIME -> FLOAT", unaryKernel(timeIn, floatOut, timeSeconds)),
 		newEntry("date", "date part of a timestamp", "date(TIMESTAMP '2026-01-31 10:20:00')", "2026-01-31").
 			addOverload("TIMESTAMP -> DATE", unaryKernel(wallIn, dateOut, timestampToDate)),
 		newEntry("last_day", "last day of the month", "last_day(DATE '2024-02-10')", "2024-02-29").
@@ -127,8 +133,8 @@ func dateFunctions() []*Entry {
 				tryUnaryKernel(wallIn, textOut,
 					nullIfInfinite(func(t arrow.Timestamp) string { return timeOf(t).Month().String() }))),
 		newEntry("time_bucket", "rounds a timestamp down to the start of a bucket of the given width; "+
-			"buckets are aligned to 2000-01-03 (2000-01-01 for months) unless the third argument specifies an offset "+
-			"or an origin", "time_bucket(INTERVAL '15 minutes', TIMESTAMP '2026-01-31 10:20:00')",
+			"buckets are aligned to 2000-01-03 (2000-01-01 for months) unless the third argument specifies an offset, "+
+			"an origin or a time zone", "time_bucket(INTERVAL '15 minutes', TIMESTAMP '2026-01-31 10:20:00')",
 			"2026-01-31 10:15:00").
 			addFailingOverload("INTERVAL, TIMESTAMP -> TIMESTAMP", inZone(func(z *text.Zone) kernel {
 				return withFixedBuckets(z, tryBinaryKernel(intervalIn, stampIn, stampOut,
@@ -163,10 +169,12 @@ func dateFunctions() []*Entry {
 							return bucketFrom(w, t, from)
 						})
 					})
-			})),
+			})).
+			addFailingOverload("INTERVAL, TIMESTAMP, STRING -> TIMESTAMP", bucketInNamedZone).setZoneArgument(2),
 		nowEntry("now", "current timestamp: the time at which the query started or, in a stream, "+
 			"the time at which the current epoch started", "now() = now()", "TIMESTAMP", nowStamp).
-			alias("current_timestamp", "get_current_timestamp"),
+			alias("current_timestamp", "get_current_timestamp").
+			laterAlias("transaction_timestamp", "statement_timestamp"),
 		nowEntry("proc_time", "processing time: in a stream, the time at which the row was read; otherwise the "+
 			"same as now()", "proc_time() = now()", "TIMESTAMP", nowStamp),
 		nowEntry("current_date", "current date, taken from now()", "current_date() = current_date()", "DATE", nowDate).
@@ -195,6 +203,10 @@ func dateFunctions() []*Entry {
 		if p.part.inIntervals() {
 			e.addOverload("INTERVAL -> INT", unaryKernel(intervalIn, intOut, p.part.ofInterval))
 		}
+		if p.part.inTimes() {
+			e.addOverload("TIME -> INT",
+				unaryKernel(timeIn, intOut, func(us int64) int64 { return p.part.ofInterval(sinceMidnight(us)) }))
+		}
 		out = append(out, e)
 	}
 	return out
@@ -212,7 +224,7 @@ func checkPart(args []Arg) (int, error) {
 // parseUnit parses the name of a date part that is a unit of time.
 func parseUnit(name string) (datePart, error) {
 	p, err := parsePart(name)
-	if err == nil && (p == partEra || p == partTimezone) {
+	if err == nil && (p == partEra || p >= partTimezone) {
 		err = fmt.Errorf("'%s' is not a unit of time: use a unit such as year, quarter, month, week, day, hour, "+
 			"minute or second", name)
 	}
@@ -242,7 +254,8 @@ var errIntervalPart = errors.New("this date part is not supported for INTERVAL: 
 // inIntervals reports whether p can be extracted from an INTERVAL.
 func (p datePart) inIntervals() bool {
 	switch p {
-	case partWeek, partDayOfWeek, partISODayOfWeek, partDayOfYear, partISOYear, partYearWeek, partEra, partTimezone:
+	case partWeek, partDayOfWeek, partISODayOfWeek, partDayOfYear, partISOYear, partYearWeek, partEra, partTimezone,
+		partTimezoneHour, partTimezoneMinute, partJulian:
 		return false
 	}
 	return true
@@ -335,8 +348,14 @@ func makeTimestamp(c *kernelCall) (arrow.Array, error) {
 		x[k] = intIn(c.args[k])
 	}
 	sec := floatIn(c.args[5])
-	z := text.ZoneOf(c.zone)
+	z, zones := text.ZoneOf(c.zone), c.optionalText(6)
 	return mapRows(c, stampOut(c), func(i int) (arrow.Timestamp, error) {
+		if len(c.args) > 6 {
+			if err := c.memo.zone.load(zones(i)); err != nil {
+				return 0, err
+			}
+			z = &c.memo.zone.Zone
+		}
 		d, err := makeDate(x[0](i), x[1](i), x[2](i))
 		if err != nil {
 			return 0, err
@@ -358,12 +377,14 @@ func fromSeconds(s float64) (arrow.Timestamp, error) {
 	return arrow.Timestamp(us), nil
 }
 
+// The default origins of time_bucket are 2000-01-03 and 2000-01-01.
+const firstMonday, newYear = 10959 * usDay, 10957 * usDay
+
 func timeBucket(w arrow.MonthDayNanoInterval, t arrow.Timestamp) (arrow.Timestamp, error) {
-	const monday, newYear = 10959 * usDay, 10957 * usDay // 2000-01-03 and 2000-01-01
 	if w.Months != 0 {
 		return bucketFrom(w, t, newYear)
 	}
-	return bucketFrom(w, t, monday)
+	return bucketFrom(w, t, firstMonday)
 }
 
 // bucketMoved is like timeBucket but shifts all bucket boundaries by the given step.

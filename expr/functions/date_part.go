@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/apache/arrow-go/v18/arrow"
+
+	"github.com/rainsql/rainsql/expr/types"
 )
 
 // A datePart is a date or time field, such as year or minute.
@@ -33,6 +35,9 @@ const (
 	partEra
 	partEpoch
 	partTimezone
+	partTimezoneHour
+	partTimezoneMinute
+	partJulian
 )
 
 var datePartNames = map[string]datePart{
@@ -49,6 +54,7 @@ var datePartNames = map[string]datePart{
 	"dow": partDayOfWeek, "dayofweek": partDayOfWeek, "weekday": partDayOfWeek, "isodow": partISODayOfWeek,
 	"doy": partDayOfYear, "dayofyear": partDayOfYear, "isoyear": partISOYear, "yearweek": partYearWeek,
 	"era": partEra, "epoch": partEpoch, "timezone": partTimezone,
+	"timezone_hour": partTimezoneHour, "timezone_minute": partTimezoneMinute, "julian": partJulian,
 }
 
 // months returns the length of the unit in months, or 0 if it is not a multiple of a month.
@@ -95,6 +101,21 @@ func parsePart(name string) (datePart, error) {
 		"minute or second", name)
 }
 
+// julianEpoch is the Julian day number of 1970-01-01. As in PostgreSQL, days start at midnight.
+const julianEpoch = 2_440_588
+
+// withJulian adds the fractional Julian day to the date_part kernel for timestamps.
+func withJulian(others kernel) kernel {
+	return func(c *kernelCall) (arrow.Array, error) {
+		if c.t.Kind != types.Float64 || c.n == 0 || !strings.EqualFold(textIn(c.args[0])(0), "julian") {
+			return others(c)
+		}
+		t := wallIn(c.args[1])
+		day := nullIfInfinite(func(t arrow.Timestamp) float64 { return float64(t)/usDay + julianEpoch })
+		return mapRows(c, floatOut(c), func(i int) (float64, error) { return day(t(i)) })
+	}
+}
+
 // extract returns field p of t.
 func (p datePart) extract(t arrow.Timestamp) int64 {
 	us := int64(t)
@@ -112,8 +133,10 @@ func (p datePart) extract(t arrow.Timestamp) int64 {
 		return inDay / usHour
 	case partEpoch:
 		return floorDiv(us, usSecond)
-	case partTimezone:
+	case partTimezone, partTimezoneHour, partTimezoneMinute:
 		return 0
+	case partJulian:
+		return floorDiv(us, usDay) + julianEpoch
 	}
 	return p.ofDay(timeOf(t))
 }

@@ -3,6 +3,7 @@ package functions
 import (
 	"fmt"
 	"math"
+	"strings"
 
 	"github.com/apache/arrow-go/v18/arrow"
 
@@ -13,7 +14,8 @@ import (
 // intervalFunctions returns the functions that create and measure intervals.
 func intervalFunctions() []*Entry {
 	out := []*Entry{
-		newEntry("age", "subtracts the second timestamp from the first, as an interval of years, months, days and time",
+		newEntry("age", "subtracts the second timestamp from the first, as an interval of years, months, days and "+
+			"time; age(t) subtracts t from the current date",
 			"age(DATE '2001-04-10', DATE '1957-06-13')", "43 years 9 months 27 days").
 			addFailingOverload("TIMESTAMP, TIMESTAMP -> INTERVAL", tryBinaryKernel(wallIn, wallIn, intervalOut, age)),
 		newEntry("epoch_ns", "nanoseconds since the Unix epoch", "epoch_ns(TIMESTAMP '1970-01-01 00:00:01')",
@@ -154,10 +156,10 @@ func intervalSeconds(v arrow.MonthDayNanoInterval) float64 {
 	return float64(days*86400) + float64(v.Nanoseconds)/1e9
 }
 
-// partType returns the result type of date_part: FLOAT for epoch and INT for all other parts.
+// partType returns the result type of date_part: FLOAT for epoch and julian, and INT otherwise.
 func partType(args []Arg) (types.Type, error) {
 	if name, ok := constantText(args[0]); ok {
-		if p, err := parsePart(name); err == nil && p == partEpoch {
+		if p, err := parsePart(name); err == nil && (p == partEpoch || strings.EqualFold(name, "julian")) {
 			return types.FLOAT, nil
 		}
 	}

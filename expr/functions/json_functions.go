@@ -30,12 +30,8 @@ func jsonFunctions() []*Entry {
 			addFailingOverload("STRING, INT -> STRING", extractJSON(appendJSONPlain, true)),
 		newEntry("json_value", "like json_extract, but returns only scalar values; NULL for an object or array",
 			`json_value('{"a": [1]}', '$.a[0]')`, "1").
-			addFailingOverload("STRING, STRING -> STRING", jsonAt(textOut, func(v []byte) (string, error) {
-				if v == nil || v[0] == '{' || v[0] == '[' || v[0] == 'n' { // only the JSON literal null starts with 'n'
-					return "", errNull
-				}
-				return string(v), nil
-			})).setArgumentCheck(checkOnePath),
+			addFailingOverload("STRING, STRING -> STRING", jsonAt(textOut, scalarJSON)).setArgumentCheck(checkOnePath).
+			addFailingOverload("STRING, INT -> STRING", jsonAt(textOut, scalarJSON)),
 		newEntry("json_exists", "true if the path exists in the JSON", `json_exists('{"a": null}', '$.a')`, "true").
 			addFailingOverload("STRING, STRING -> BOOL",
 				jsonAt(boolOut, func(v []byte) (bool, error) { return v != nil, nil })).setArgumentCheck(checkOnePath),
@@ -58,7 +54,8 @@ func jsonFunctions() []*Entry {
 			return jsonTypeOf(v), nil
 		})),
 		addPathOverloads(newEntry("json_array_length",
-			"number of elements in a JSON array; 0 if the value is not an array", "json_array_length('[1, 2]')", "2"),
+			"number of elements in a JSON array; 0 if the value is not an array", "json_array_length('[1, 2]')", "2").
+			laterAlias("jsonb_array_length"),
 			"INT", jsonAt(intOut, func(v []byte) (int64, error) {
 				switch {
 				case v == nil:
@@ -94,6 +91,13 @@ func jsonFunctions() []*Entry {
 		newEntry("json_array", "builds a JSON array from the arguments", "json_array(1, 'x', NULL)", `[1,"x",null]`).
 			addNullOverload("any… -> STRING", writeArray).addNullOverload(" -> STRING", writeArray),
 	}
+}
+
+func scalarJSON(v []byte) (string, error) {
+	if v == nil || v[0] == '{' || v[0] == '[' || v[0] == 'n' { // only the JSON literal null starts with 'n'
+		return "", errNull
+	}
+	return string(v), nil
 }
 
 // addPathOverloads adds two overloads of a JSON function: one for the whole document and one that

@@ -227,3 +227,30 @@ func lambdaFunctions() []*Entry {
 	}
 	return list
 }
+
+func repeatList(c *kernelCall) (arrow.Array, error) {
+	l, times := NewListReader(c.args[0]), intIn(c.args[1])
+	defer l.Release()
+	null := c.anyNull()
+	return makeLists(c, l.Elems, func(m *listMaker, i int) error {
+		if null != nil && null(i) {
+			return errNull
+		}
+		from, to := l.At(i)
+		if from == to || times(i) <= 0 {
+			return nil
+		}
+		n := int64(to-from) * min(times(i), maxElements+1)
+		if err := checkLength(n); err != nil {
+			return err
+		}
+		var err error
+		if m.idx, err = growSlice(c, m.idx, int(n)); err != nil {
+			return err
+		}
+		for range times(i) {
+			m.addAll(from, to, 0)
+		}
+		return nil
+	})
+}

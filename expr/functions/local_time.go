@@ -39,7 +39,7 @@ var calendarFunctions = map[string]bool{
 	"date_part": true, "date_trunc": true, "date_diff": true, "date_sub": true, "date_add": true, "time_bucket": true,
 	"age": true, "date": true, "last_day": true,
 	"dayname": true, "monthname": true, "current_date": true, "make_timestamp": true, "strptime": true,
-	"try_strptime": true, "strftime": true,
+	"try_strptime": true, "strftime": true, "to_char": true, "make_timestamptz": true, "printf": true, "format": true,
 	"+": true, "-": true, "||": true, "concat": true, "concat_ws": true, "range": true, "generate_series": true,
 }
 
@@ -171,6 +171,10 @@ func partsOf(z *text.Zone) kernel {
 				return p.extract(t), nil
 			case p == partTimezone:
 				return z.Offset(t) / usSecond, nil
+			case p == partTimezoneHour:
+				return z.Offset(t) / usHour, nil
+			case p == partTimezoneMinute:
+				return z.Offset(t) % usHour / usMinute, nil
 			default:
 				return p.extract(wallOf(z, t)), nil
 			}
@@ -238,11 +242,14 @@ func parseTimestamps(to types.Type, try bool) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		zone := c.args[0].zone
 		if zone == "" {
-			return parsingKernel(to, stampOut, try, text.ParseTimestampOrDate)(c)
+			return parsingKernel(to, stampOut, try, func(b []byte) (arrow.Timestamp, bool) {
+				w, ok := text.ParseLooseTimestamp(b)
+				return w.Moment(), ok
+			})(c)
 		}
 		z := text.ZoneOf(zone)
 		return parsingKernel(to, stampOut, try, func(b []byte) (arrow.Timestamp, bool) {
-			w, ok := text.ParseWritten(b)
+			w, ok := text.ParseLooseTimestamp(b)
 			if !ok || w.Zoned {
 				return w.Moment(), ok
 			}

@@ -41,7 +41,13 @@ func arithmetic() []*Entry {
 				return tryBinaryKernel(intervalIn, stampIn, stampOut, swapArguments(intervalAdder(z)))
 			})).
 			addFailingOverload("INTERVAL, INTERVAL -> INTERVAL",
-				tryBinaryKernel(intervalIn, intervalIn, intervalOut, sumIntervals)),
+				tryBinaryKernel(intervalIn, intervalIn, intervalOut, sumIntervals)).
+			addOverload("TIME, INTERVAL -> TIME", binaryKernel(timeIn, intervalIn, timeOut, addToTime)).
+			addOverload("INTERVAL, TIME -> TIME",
+				swapOperands(binaryKernel(timeIn, intervalIn, timeOut, addToTime))).
+			addFailingOverload("DATE, TIME -> DATETIME", tryBinaryKernel(dateIn, timeIn, stampOut, dateAtTime)).
+			addFailingOverload("TIME, DATE -> DATETIME",
+				tryBinaryKernel(timeIn, dateIn, stampOut, swapArguments(dateAtTime))),
 		newEntry("-", "subtraction or negation; subtracting dates returns a number of days, and subtracting "+
 			"timestamps returns an interval", "5 - 2", "3").
 			addFailingOverload("INT, INT -> INT", intKernel("-", subFast, subInts)).
@@ -70,7 +76,9 @@ func arithmetic() []*Entry {
 			addFailingOverload("INT -> INT", tryUnaryKernel(intIn, intOut, negInt)).
 			addOverload("DECIMAL -> DECIMAL", decimalMap(decimal128.Num.Negate)).
 			addOverload("FLOAT -> FLOAT", unaryKernel(floatIn, floatOut, func(x float64) float64 { return -x })).
-			addFailingOverload("INTERVAL -> INTERVAL", tryUnaryKernel(intervalIn, intervalOut, negInterval)),
+			addFailingOverload("INTERVAL -> INTERVAL", tryUnaryKernel(intervalIn, intervalOut, negInterval)).
+			addOverload("TIME, TIME -> INTERVAL", binaryKernel(timeIn, timeIn, intervalOut, subtractTimes)).
+			addOverload("TIME, INTERVAL -> TIME", binaryKernel(timeIn, intervalIn, timeOut, subtractFromTime)),
 		newEntry("*", "multiplication", "6 * 7", "42").
 			addFailingOverload("INT, INT -> INT", intKernel("*", mulFast, mulInts)).
 			addTypedOverload("DECIMAL, DECIMAL -> DECIMAL", decimalProduct, true,
@@ -104,6 +112,15 @@ func arithmetic() []*Entry {
 // swapArguments returns f with its two arguments swapped.
 func swapArguments[A, B, R any](f func(A, B) (R, error)) func(B, A) (R, error) {
 	return func(b B, a A) (R, error) { return f(a, b) }
+}
+
+// swapOperands returns a kernel that calls k with its two operands swapped.
+func swapOperands(k kernel) kernel {
+	return func(c *kernelCall) (arrow.Array, error) {
+		swapped := *c
+		swapped.args = []Vector{c.args[1], c.args[0]}
+		return k(&swapped)
+	}
 }
 
 func comparisons() []*Entry {

@@ -11,8 +11,11 @@ func postgresFunctions() []*Entry {
 		newEntry("checked_divide", "floating-point division; dividing by zero is an error",
 			"checked_divide(7, 2)", "3.5").
 			addFailingOverload("FLOAT, FLOAT -> FLOAT", tryBinaryKernel(floatIn, floatIn, floatOut, checkedDivide)),
-		newEntry("round_even", "rounds to the nearest integer; ties round to the even one", "round_even(2.5)", "2.0").
-			addOverload("FLOAT -> FLOAT", floatMap(math.RoundToEven)),
+		newEntry("round_even", "rounds to the nearest integer, or to the given number of decimal places; ties round "+
+			"to the even digit", "round_even(2.5)", "2.0").alias("roundbankers").
+			addOverload("FLOAT -> FLOAT", floatMap(math.RoundToEven)).
+			addFailingOverload("DECIMAL, INT -> DECIMAL", roundDecimalsEven).setResultType(roundedEvenType).
+			addOverload("FLOAT, INT -> FLOAT", roundFloatsEven),
 		newEntry("standard_substring", "substring as defined by the SQL standard, in which positions before the "+
 			"first character count toward the length", "standard_substring('rainsql', -1, 4)", "ra").
 			addFailingOverload("STRING, INT, INT -> STRING",

@@ -7,6 +7,7 @@ import (
 	"io"
 	"regexp"
 	"regexp/syntax"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/rainsql/rainsql/expr/match"
@@ -50,10 +51,13 @@ func parsePattern(expr, options string) (used string, tree *syntax.Regexp, err e
 			flags += "m"
 		case 'l':
 			expr = regexp.QuoteMeta(expr)
-		case 'c', 'g':
+		case 'c', 'g', ' ':
 		default:
 			return "", nil, fmt.Errorf("invalid regular expression option '%c': use c, g, i, l, m or s", o)
 		}
+	}
+	if strings.Contains(expr, `\y`) && !strings.Contains(expr, `\Q`) { // PostgreSQL's word boundary
+		expr = strings.NewReplacer(`\\`, `\\`, `\y`, `\b`).Replace(expr)
 	}
 	if flags != "" {
 		expr = "(?" + flags + ")" + expr

@@ -15,6 +15,7 @@ func regexpFunctions() []*Entry {
 	return []*Entry{
 		newEntry("regexp_matches", "true if the regular expression (RE2 syntax) matches anywhere in the string; "+
 			"also written x ~ y", "regexp_matches('rainsql', '^r.*l$')", "true").alias("~").
+			laterAlias("regexp_like").
 			addFailingOverload("STRING, STRING -> BOOL", matchKernel(false)).setArgumentCheck(checkPattern(-1)).
 			addFailingOverload("STRING, STRING, STRING -> BOOL", matchKernel(false)).setArgumentCheck(checkPattern(2)),
 		newEntry("regexp_full_match", "true if the regular expression matches the entire string",
@@ -25,18 +26,23 @@ func regexpFunctions() []*Entry {
 			"empty string if there is no match", `regexp_extract('a=12', '=(\d+)', 1)`, "12").
 			addFailingOverload("STRING, STRING -> STRING", extractKernel).setArgumentCheck(checkPattern(-1)).
 			addFailingOverload("STRING, STRING, INT -> STRING", extractKernel).setArgumentCheck(checkPattern(-1)).
-			setNoLonger(),
+			addFailingOverload("STRING, STRING, INT, STRING -> STRING", extractKernel).
+			setArgumentCheck(checkPattern(3)).setNoLonger(),
 		newEntry("regexp_extract_all",
 			"list of all matches of a regular expression, or of the given capture group in each match",
 			`regexp_extract_all('a1b22', '\d+')`, `["1","22"]`).
 			addFailingOverload("STRING, STRING -> LIST<STRING>", extractAllKernel).setArgumentCheck(checkPattern(-1)).
 			addFailingOverload("STRING, STRING, INT -> LIST<STRING>", extractAllKernel).
-			setArgumentCheck(checkPattern(-1)),
+			setArgumentCheck(checkPattern(-1)).
+			addFailingOverload("STRING, STRING, INT, STRING -> LIST<STRING>", extractAllKernel).
+			setArgumentCheck(checkPattern(3)),
 		newEntry("regexp_split_to_array", "splits a string into a list at the matches of a regular expression",
 			`regexp_split_to_array('a, b;c', '[,;] *')`, `["a","b","c"]`).alias("string_split_regex",
 			"str_split_regex").
 			addFailingOverload("STRING, STRING -> LIST<STRING>", splitAtMatchesKernel).
-			setArgumentCheck(checkPattern(-1)).setReplaceable(),
+			setArgumentCheck(checkPattern(-1)).
+			addFailingOverload("STRING, STRING, STRING -> LIST<STRING>", splitAtMatchesKernel).
+			setArgumentCheck(checkPattern(2)).setReplaceable(),
 		newEntry("regexp_groups", "struct of the named capture groups in the first match of a regular expression; "+
 			"the fields are strings, or NULL if there is no match; see also PARSE",
 			`regexp_groups('a=12', '(?P<k>\w)=(?P<v>\d+)')`, `{"k":"a","v":"12"}`).
@@ -156,9 +162,9 @@ func checkGroup(last int, g int64) error {
 }
 
 func extractKernel(c *kernelCall) (arrow.Array, error) {
-	s, pattern, group := bytesIn(c.args[0]), textIn(c.args[1]), c.group()
+	s, pattern, group, options := bytesIn(c.args[0]), textIn(c.args[1]), c.group(), c.optionalText(3)
 	return mapRows(c, bytesOut(c), func(i int) ([]byte, error) {
-		re, err := c.regexp(pattern(i), "", false)
+		re, err := c.regexp(pattern(i), options(i), false)
 		if err != nil {
 			return nil, err
 		}
@@ -177,9 +183,9 @@ func extractKernel(c *kernelCall) (arrow.Array, error) {
 
 // splitAtMatchesKernel ignores an empty match at either end of the string, as PostgreSQL does.
 func splitAtMatchesKernel(c *kernelCall) (arrow.Array, error) {
-	s, pattern := bytesIn(c.args[0]), textIn(c.args[1])
+	s, pattern, options := bytesIn(c.args[0]), textIn(c.args[1]), c.optionalText(2)
 	return textLists(c, func(b *vec.ViewBuilder, i int) error {
-		re, err := c.regexp(pattern(i), "", false)
+		re, err := c.regexp(pattern(i), options(i), false)
 		if err != nil {
 			return err
 		}
@@ -197,9 +203,9 @@ func splitAtMatchesKernel(c *kernelCall) (arrow.Array, error) {
 }
 
 func extractAllKernel(c *kernelCall) (arrow.Array, error) {
-	s, pattern, group := bytesIn(c.args[0]), textIn(c.args[1]), c.group()
+	s, pattern, group, options := bytesIn(c.args[0]), textIn(c.args[1]), c.group(), c.optionalText(3)
 	return textLists(c, func(b *vec.ViewBuilder, i int) error {
-		re, err := c.regexp(pattern(i), "", false)
+		re, err := c.regexp(pattern(i), options(i), false)
 		if err != nil {
 			return err
 		}

@@ -15,7 +15,7 @@ type Arg struct {
 	Elements  []Arg // elements of a list written as [a, b, …]; used only by Check
 }
 
-func (a Arg) isText() bool { return a.T.Kind == types.String && a.Value != nil }
+func (a Arg) isText() bool { return a.T.IsPlainString() && a.Value != nil }
 
 // Resolve returns the overload that needs the cheapest conversions, and the type to which each
 // argument must be converted. It returns nil if no overload accepts the arguments.
@@ -126,6 +126,11 @@ func (o *Overload) bind(args []Arg) (t types.Type, generic, ok bool) {
 			return t, true, false
 		}
 	}
+	for i, a := range args {
+		if o.param(i).kind == same && a.isText() {
+			t = TypeWithText(t, a.Value.(string))
+		}
+	}
 	switch {
 	case t.Kind != types.Null:
 	case texts:
@@ -176,7 +181,7 @@ func implicitCost(from, to types.Type) (int, bool) {
 	switch {
 	case from.Equal(to):
 		return 0, true
-	case from.Kind == types.Null:
+	case from.Kind == types.Null, from.Kind == types.String && to.IsPlainString():
 		return 1, true
 	case from.IsInt() && to.IsInt() && from.Kind < to.Kind:
 		return 1, true
@@ -198,7 +203,7 @@ func implicitCost(from, to types.Type) (int, bool) {
 		return 4, true
 	case from.Kind == types.Json:
 		cost, ok := fromJSON[to.Kind]
-		return cost, ok
+		return cost, ok && to.Domain == types.NoDomain
 	case from.Kind == types.List && to.Kind == types.List:
 		return implicitCost(*from.Elem, *to.Elem)
 	case from.Kind == types.Struct && to.Kind == types.Struct && len(from.Fields) == len(to.Fields):

@@ -9,6 +9,7 @@
 package functions
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -45,8 +46,9 @@ type Entry struct {
 	// Replaceable lets CREATE FUNCTION define the same name. It must be set for every new function,
 	// because existing scripts may already use the name.
 	Replaceable  bool
-	UsesTimeZone bool // depends on the session's time zone
-	zoned        bool // converts between timestamps and local times
+	laterAliases []string // aliases that CREATE FUNCTION may define even if Replaceable is not set
+	UsesTimeZone bool     // depends on the session's time zone
+	zoned        bool     // converts between timestamps and local times
 }
 
 // Overload is one signature of a function, with its kernel.
@@ -69,6 +71,7 @@ type Overload struct {
 	// NoLonger is set if the result is a string that is at most slightly longer than the first
 	// argument.
 	NoLonger bool
+	zoned    bool // takes a time zone as an argument, so it has no DATETIME version
 }
 
 // A kernel evaluates a function over a batch. It returns a column of c.n rows that the caller owns.
@@ -99,6 +102,17 @@ func newEntry(name, description, example, result string) *Entry {
 func (e *Entry) alias(names ...string) *Entry {
 	e.Aliases = append(e.Aliases, names...)
 	return e
+}
+
+// laterAlias adds aliases that earlier releases did not have, which scripts may therefore define.
+func (e *Entry) laterAlias(names ...string) *Entry {
+	e.laterAliases = append(e.laterAliases, names...)
+	return e.alias(names...)
+}
+
+// IsReplaceableAs reports whether CREATE FUNCTION may define the given lowercase name of e.
+func (e *Entry) IsReplaceableAs(name string) bool {
+	return e.Replaceable || slices.Contains(e.laterAliases, name)
 }
 
 // replaceable sets Replaceable on the entries.
@@ -153,6 +167,13 @@ func (e *Entry) setArgumentCheck(f func(args []Arg) (at int, err error)) *Entry 
 	return e
 }
 
+// setZoneArgument declares that the most recently added overload takes the name of a time zone as
+// the argument with the given index.
+func (e *Entry) setZoneArgument(at int) *Entry {
+	e.Overloads[len(e.Overloads)-1].zoned = true
+	return e.setArgumentCheck(checkZone(at))
+}
+
 // setNoLonger sets Overload.NoLonger for all overloads added so far.
 func (e *Entry) setNoLonger() *Entry {
 	for i := range e.Overloads {
@@ -192,7 +213,7 @@ func (e *Entry) addDatetimes() {
 		return
 	}
 	for _, o := range e.Overloads {
-		if left, _, _ := strings.Cut(o.Signature, "->"); strings.Contains(left, "TIMESTAMP") {
+		if left, _, _ := strings.Cut(o.Signature, "->"); strings.Contains(left, "TIMESTAMP") && !o.zoned {
 			o.Signature = strings.ReplaceAll(o.Signature, "TIMESTAMP", "DATETIME")
 			e.Overloads = append(e.Overloads, o.parsed())
 		}
@@ -247,14 +268,23 @@ func Scalars(bind ListAggregateBinder) map[string]*Entry {
 		{"text", regexpFunctions()},
 		{"text", []*Entry{similarToEntry()}},
 		{"text", replaceable(textEditingFunctions()...)},
+		{"text", replaceable(textDistanceFunctions()...)},
+		{"text", replaceable(regexpMatchFunctions()...)},
+		{"text", replaceable(printfFunctions()...)},
+		{"text", replaceable(templateFunctions()...)},
+		{"text", replaceable(binaryTextFunctions()...)},
 		{"text", replaceable(base64Functions()...)},
 		{"text", replaceable(networkFunctions()...)},
 		{"number", numberFunctions()},
+		{"number", replaceable(mathFunctions()...)},
 		{"number", bitFunctions()},
 		{"date", dateFunctions()},
 		{"date", dateFormatFunctions()},
 		{"date", zoneFunctions()},
 		{"date", intervalFunctions()},
+		{"date", replaceable(timeOfDayFunctions()...)},
+		{"date", replaceable(dateConstructors()...)},
+		{"date", replaceable(justifyFunctions()...)},
 		{"conditional", conditionalFunctions()},
 		{"list", listFunctions()},
 		{"list", lambdaFunctions()},
@@ -264,7 +294,10 @@ func Scalars(bind ListAggregateBinder) map[string]*Entry {
 		{"list", seriesFunctions()},
 		{"list", structFunctions()},
 		{"json", jsonFunctions()},
+		{"json", replaceable(jsonEditingFunctions()...)},
+		{"json", replaceable(jsonbFunctions()...)},
 		{"other", otherFunctions()},
+		{"other", replaceable(uuidFunctions()...)},
 		{"other", replaceable(postgresFunctions()...)},
 	} {
 		for _, e := range group.entries {

@@ -34,7 +34,8 @@ func codeFunctions() []*Entry {
 		newEntry("url_decode", "decodes the percent-encoding (%XX) of a URL", "url_decode('a%20b%2Fc')", "a b/c").
 			addOverload("STRING -> STRING", appendText(1, decodeURL)),
 		newEntry("format_bytes", "formats a number of bytes as a human-readable size in binary units (KiB, MiB, …)",
-			"format_bytes(16000)", "15.6 KiB").addOverload("INT -> STRING", unaryKernel(intIn, textOut, formatBytes)),
+			"format_bytes(16000)", "15.6 KiB").laterAlias("formatreadablesize").
+			addOverload("INT -> STRING", unaryKernel(intIn, textOut, formatBytes)),
 		newEntry("format_fixed", "formats a number with a fixed number of decimal places, from 0 to 30, "+
 			"like %.2f in printf", "format_fixed(2 / 3, 2)", "0.67").
 			addFailingOverload("FLOAT, INT -> STRING", tryBinaryKernel(floatIn, intIn, textOut, formatFixed)),
@@ -65,15 +66,19 @@ func codeFunctions() []*Entry {
 				}
 				return b, nil
 			})),
-		newEntry("encode", "encodes a string as UTF-8 BYTES", "encode('ab')", "ab").addOverload("STRING -> BYTES",
-			unaryKernel(bytesIn, bytesOut, func(b []byte) []byte { return b })),
-		newEntry("decode", "decodes UTF-8 BYTES to a string", "decode(unhex('4142'))", "AB").
+		newEntry("encode", "encodes a string as UTF-8 BYTES; encode(b, format) converts BYTES to a string in the "+
+			"format hex, base64 or escape", "encode('ab')", "ab").addOverload("STRING -> BYTES",
+			unaryKernel(bytesIn, bytesOut, func(b []byte) []byte { return b })).
+			addFailingOverload("BYTES, STRING -> STRING", encodeBinary),
+		newEntry("decode", "decodes UTF-8 BYTES to a string; decode(s, format) is the inverse of encode(b, format)",
+			"decode(unhex('4142'))", "AB").
 			addFailingOverload("BYTES -> STRING", tryUnaryKernel(bytesIn, bytesOut, func(b []byte) ([]byte, error) {
 				if !utf8.Valid(b) {
 					return nil, errors.New("the bytes are not valid UTF-8")
 				}
 				return b, nil
-			})),
+			})).
+			addFailingOverload("STRING, STRING -> BYTES", tryBinaryKernel(textIn, textIn, bytesOut, decodeBinary)),
 	}
 }
 

@@ -32,7 +32,7 @@ func textFunctions() []*Entry {
 	return append([]*Entry{
 		newEntry("length", "length of a string in characters, of a BYTES value in bytes, or of a list in "+
 			"elements", "length('Köln')",
-			"4").alias("len", "char_length", "character_length", "array_length").
+			"4").alias("len", "char_length", "character_length", "array_length").laterAlias("cardinality").
 			addOverload("STRING -> INT", count).addOverload("BYTES -> INT", byteLengths).
 			addOverload("LIST<T> -> INT", listLength),
 		newEntry("strlen", "length of a string in UTF-8 bytes", "strlen('Köln')", "5").alias("octet_length",
@@ -42,7 +42,8 @@ func textFunctions() []*Entry {
 		newEntry("upper", "converts a string to uppercase", "upper('äbc')", "ÄBC").alias("ucase").
 			addOverload("STRING -> STRING", appendText(1, upper)).setNoLonger(),
 		trimEntry("trim", "removes spaces (but not other whitespace) from both ends of a string, or removes any of "+
-			"the characters in the second argument", "trim('  rain ')", "rain", strings.Trim, strings.TrimFunc),
+			"the characters in the second argument", "trim('  rain ')", "rain", strings.Trim, strings.TrimFunc).
+			laterAlias("btrim"),
 		trimEntry("ltrim", "like trim, but removes only leading characters", "ltrim('xxa', 'x')", "a", strings.TrimLeft,
 			strings.TrimLeftFunc),
 		trimEntry("rtrim", "like trim, but removes only trailing characters", "rtrim('axx', 'x')", "a",
@@ -73,8 +74,9 @@ func textFunctions() []*Entry {
 			"uses the first 1000 bytes",
 			"message_kind('request 7 of \"ann\" took 12 ms')", `request <n> of "<text>" took <n> ms`).
 			addOverload("STRING -> STRING", appendText(1, messageKind)),
-		newEntry("repeat", "repeats a string the given number of times", "repeat('ab', 3)", "ababab").
-			addFailingOverload("STRING, INT -> STRING", repeat),
+		newEntry("repeat", "repeats a string or list the given number of times", "repeat('ab', 3)", "ababab").
+			addFailingOverload("STRING, INT -> STRING", repeat).addFailingOverload("BYTES, INT -> BYTES", repeat).
+			addFailingOverload("LIST<T>, INT -> LIST<T>", repeatList),
 		newEntry("concat", "concatenates the arguments as strings, skipping NULLs; also concatenates lists",
 			"concat('a', NULL, 1)", "a1").
 			addNullOverload("LIST<T>… -> LIST<T>", concatLists).addNullOverload("any… -> STRING", concatKernel),

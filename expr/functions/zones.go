@@ -1,6 +1,7 @@
 package functions
 
 import (
+	"cmp"
 	_ "embed" // for zones.txt
 	"fmt"
 	"strings"
@@ -80,6 +81,9 @@ var zoneNames = sync.OnceValue(func() map[string]string {
 
 // ZoneName returns the canonical IANA spelling of a time zone name.
 func ZoneName(name string) (string, error) {
+	if offset, ok := text.OffsetName(name); ok {
+		return offset, nil
+	}
 	proper, ok := zoneNames()[strings.ToLower(name)]
 	if !ok {
 		return "", unknownZone(name)
@@ -192,4 +196,34 @@ func ZoneNames() []string { return slices.Sorted(maps.Values(zoneNames())) }
 func WallClockToUTC(zone string) func(arrow.Timestamp) (arrow.Timestamp, error) {
 	var z cachedZone
 	return func(at arrow.Timestamp) (arrow.Timestamp, error) { return z.utc(zone, at) }
+}
+
+// truncateInNamedZone implements date_trunc(unit, t, zone).
+func truncateInNamedZone(c *kernelCall) (arrow.Array, error) {
+	z := &c.memo.zone
+	return tryTernaryKernel(textIn, stampIn, textIn, stampOut,
+		func(unit string, t arrow.Timestamp, zone string) (arrow.Timestamp, error) {
+			p, err := parseUnit(unit)
+			if err = cmp.Or(err, z.load(zone)); err != nil {
+				return 0, err
+			}
+			return truncateIn(&z.Zone, p, t)
+		})(c)
+}
+
+// bucketInNamedZone implements time_bucket(width, t, zone). As in DuckDB, buckets that are not
+// whole days are aligned to the local midnight of the default origin.
+func bucketInNamedZone(c *kernelCall) (arrow.Array, error) {
+	z := &c.memo.zone
+	return tryTernaryKernel(intervalIn, stampIn, textIn, stampOut,
+		func(w arrow.MonthDayNanoInterval, t arrow.Timestamp, zone string) (arrow.Timestamp, error) {
+			origin, err := z.utc(zone, firstMonday)
+			if err != nil {
+				return 0, err
+			}
+			if w.Nanoseconds != 0 {
+				return bucketFrom(w, t, origin)
+			}
+			return bucketIn(&z.Zone, w, t, func(t arrow.Timestamp) (arrow.Timestamp, error) { return timeBucket(w, t) })
+		})(c)
 }

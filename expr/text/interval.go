@@ -1,6 +1,7 @@
 package text
 
 import (
+	"bytes"
 	"math"
 	"math/bits"
 
@@ -47,7 +48,10 @@ var units = map[string]intervalUnit{
 	"y": yearUnit, "yr": yearUnit, "yrs": yearUnit, "year": yearUnit, "years": yearUnit,
 	"decade": {months: 120}, "decades": {months: 120},
 	"century": {months: 1200}, "centuries": {months: 1200},
-	"millennium": {months: 12000}, "millennia": {months: 12000},
+	"millennium": {months: 12000}, "millennia": {months: 12000}, "millenniums": {months: 12000},
+	"usecond": microUnit, "useconds": microUnit, "msecond": milliUnit, "mseconds": milliUnit,
+	"weekofyear": weekUnit, "dec": {months: 120}, "decs": {months: 120}, "c": {months: 1200}, "cent": {months: 1200},
+	"mil": {months: 12000}, "mils": {months: 12000},
 }
 
 // wideInterval accumulates an interval in 64-bit fields so that overflow can be detected.
@@ -63,6 +67,7 @@ type wideInterval struct{ months, days, nanos int64 }
 func ParseInterval(b []byte) (arrow.MonthDayNanoInterval, bool) {
 	var s wideInterval
 	parts := 0
+	b = bytes.TrimPrefix(trimLeft(b), []byte("@")) // PostgreSQL's verbose style
 	for {
 		b = trimLeft(b)
 		if len(b) == 0 {
@@ -202,20 +207,19 @@ func magnitude(v int64) uint64 {
 	return uint64(v)
 }
 
-// addClock parses h:mm[:ss[.fraction]], where the hours may have any number of digits.
+// addClock parses h:m[:s[.fraction]], where the hours may have any number of digits.
 func (s *wideInterval) addClock(b []byte, colon int, neg bool) (rest []byte, ok bool) {
 	h, ok := ParseInt(b[:colon])
-	i := colon + 3
-	if !ok || i > len(b) {
+	m, digits, _ := cutDigits(b[colon+1:], 2)
+	if !ok || digits == 0 {
 		return nil, false
 	}
-	m, sec, frac := parseTwoDigits(b, colon+1), 0, int64(0)
+	i, sec, frac := colon+1+digits, 0, int64(0)
 	if i < len(b) && b[i] == ':' {
-		if i+3 > len(b) {
+		if sec, digits, _ = cutDigits(b[i+1:], 2); digits == 0 {
 			return nil, false
 		}
-		sec = parseTwoDigits(b, i+1)
-		i += 3
+		i += 1 + digits
 		if i < len(b) && b[i] == '.' {
 			unit := nanosPerSecond / 10
 			for i++; i < len(b) && b[i]-'0' <= 9; i++ {

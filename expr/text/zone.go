@@ -1,7 +1,9 @@
 package text
 
 import (
+	"fmt"
 	"math"
+	"path"
 	"sync"
 	"time"
 
@@ -20,7 +22,8 @@ type Zone struct {
 // locations caches loaded time zones by name.
 var locations sync.Map
 
-// Location loads a time zone by its exact IANA name. The empty string means UTC.
+// Location loads a time zone by its exact IANA name or by an offset such as +02:00. The empty
+// string means UTC.
 func Location(name string) (*time.Location, error) {
 	if name == "" || name == "UTC" {
 		return time.UTC, nil
@@ -28,11 +31,29 @@ func Location(name string) (*time.Location, error) {
 	if loc, ok := locations.Load(name); ok {
 		return loc.(*time.Location), nil
 	}
+	if ahead, ok := parseOffset([]byte(name)); ok {
+		return time.FixedZone(name, int(ahead/microsPerSecond)), nil
+	}
+	if name != path.Clean(name) { // each zone is cached under one name only
+		return nil, fmt.Errorf("unknown time zone %s", name)
+	}
 	loc, err := time.LoadLocation(name)
 	if err == nil {
 		locations.Store(name, loc)
 	}
 	return loc, err
+}
+
+// OffsetName returns the canonical name, such as +02:00, of a time zone that is written as an
+// offset east of UTC in hours and minutes.
+func OffsetName(written string) (name string, ok bool) {
+	const minute = 60 * microsPerSecond
+	ahead, ok := parseOffset([]byte(written))
+	if !ok || ahead%minute != 0 {
+		return "", false
+	}
+	minutes := magnitude(ahead / minute)
+	return fmt.Sprintf("%c%02d:%02d", written[0], minutes/60, minutes%60), true
 }
 
 // ZoneOf returns a Zone for a name that Location accepts, or UTC for any other name.

@@ -11,6 +11,7 @@ import "slices"
 //   - An integer and a DECIMAL yield a DECIMAL wide enough for both, up to 38 digits.
 //   - Any number and a FLOAT yield FLOAT.
 //   - DATE widens to DATETIME, and both widen to TIMESTAMP.
+//   - TIME or UUID and another string type yield STRING.
 //   - NULL and another type yield the other type.
 //   - STRUCTs that share a field yield a STRUCT with the fields of both.
 //   - JSON and any other type yield JSON.
@@ -18,6 +19,8 @@ func CommonType(a, b Type) (t Type, ok bool) {
 	switch {
 	case a.Equal(b) && !b.ContainsJSONText():
 		return a, true
+	case a.Kind == String && b.Kind == String && a.Domain != b.Domain:
+		return Type{Kind: String, HoldsJSON: a.HoldsJSON || b.HoldsJSON}, true
 	case a.Kind == String && b.Kind == String: // Equal ignores HoldsJSON, which may be set on either type
 		return b, true
 	case a.Kind == Null:

@@ -18,7 +18,7 @@ var synonyms = map[string]Type{
 	"BYTES": BYTES, "BLOB": BYTES, "BYTEA": BYTES, "BINARY": BYTES, "VARBINARY": BYTES,
 	"DATE": DATE, "TIMESTAMP": TIMESTAMP, "TIMESTAMPTZ": TIMESTAMP,
 	"DATETIME": DATETIME, "TIMESTAMP_NTZ": DATETIME,
-	"INTERVAL": INTERVAL, "JSON": JSON, "JSONB": JSON, "VARIANT": JSON,
+	"INTERVAL": INTERVAL, "JSON": JSON, "JSONB": JSON, "VARIANT": JSON, "TIME": TIME, "UUID": UUID,
 }
 
 // catalogTypes maps the types used in PostgreSQL's system catalogs to RQL types.
@@ -173,7 +173,9 @@ func (p *typeParser) base(depth int) (Type, error) {
 		}
 		return DecimalOf(n, scale), nil
 	case String:
-		return t, nil
+		if t.Domain == NoDomain {
+			return t, nil
+		}
 	}
 	if name == "FLOAT" && scale == 0 { // the parameter is the precision in bits
 		switch {

@@ -44,6 +44,8 @@ const MaxPrecision = 38
 // rather than ==.
 type Type struct {
 	Kind Kind
+	// Domain distinguishes TIME and UUID, whose Kind is String, from STRING.
+	Domain Domain
 	// HoldsJSON marks a STRING produced by a JSON function, so that other JSON functions embed it
 	// instead of quoting it. Only the binder uses it. It is ignored by Equal and is not serialized
 	// in plans.
@@ -101,7 +103,7 @@ func StructOf(fields ...Field) Type { return Type{Kind: Struct, Fields: fields} 
 
 // Equal reports whether t and u are the same type, including the names of struct fields.
 func (t Type) Equal(u Type) bool {
-	if t.Kind != u.Kind || t.Precision != u.Precision || t.Scale != u.Scale {
+	if t.Kind != u.Kind || t.Domain != u.Domain || t.Precision != u.Precision || t.Scale != u.Scale {
 		return false
 	}
 	if t.Kind == List {
@@ -156,6 +158,12 @@ var kindNames = [...]string{
 
 // String returns the type in RQL syntax. Parse is its inverse.
 func (t Type) String() string {
+	switch t.Domain {
+	case TimeDomain:
+		return "TIME"
+	case UUIDDomain:
+		return "UUID"
+	}
 	switch t.Kind {
 	case Decimal:
 		return fmt.Sprintf("DECIMAL(%d,%d)", t.Precision, t.Scale)

@@ -291,6 +291,7 @@ func (b *exprBinder) newAggCall(c *ast.Call, inner *exprBinder) *expr.AggCall {
 		return nil
 	}
 	b.a.overrideAggregateArguments(c, args)
+	embedJSONText(c.Name.Text, args)
 	call, err := expr.NewAgg(strings.ToLower(c.Name.Text), args, c.Distinct, filter, order)
 	if err != nil {
 		b.reportCallError(c, c.Args, err)

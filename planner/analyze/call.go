@@ -33,6 +33,7 @@ func (b *exprBinder) newCall(n ast.Expr, args []ast.Expr, fn string, list ...exp
 	if x, ok := b.overrideCall(n, fn, list); ok {
 		return x
 	}
+	b.compareInDomain(fn, list)
 	fn, list = adaptToJSONText(fn, list)
 	x, err := expr.NewCall(fn, list...)
 	if err != nil {

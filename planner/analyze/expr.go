@@ -413,7 +413,9 @@ func (b *exprBinder) bindIn(e *ast.In) expr.Expr {
 	if x == nil || !ok {
 		return nil
 	}
-	out, err := expr.NewIn(x, list, e.Not)
+	operands := append([]expr.Expr{x}, list...)
+	b.compareInDomain("in", operands)
+	out, err := expr.NewIn(operands[0], operands[1:], e.Not)
 	if err != nil {
 		b.reportCallError(e, append([]ast.Expr{e.X}, e.List...), err)
 		return nil
@@ -445,6 +447,11 @@ func (b *exprBinder) bindCast(e *ast.Cast) expr.Expr {
 	x := b.bind(e.X)
 	if !ok || x == nil {
 		return nil
+	}
+	if l, isLiteral := x.(*expr.Literal); isLiteral && t.IsTemporal() {
+		if word, _ := l.Value.(string); relativeTime(word) != nil {
+			return mustCast(relativeTime(word), t)
+		}
 	}
 	if b.a.isAnyNumeric(e.Type, x.Type()) {
 		if x.Type().IsInt() && b.a.env.dialect == postgresDialect { // the cast prevents integer division

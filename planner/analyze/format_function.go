@@ -10,14 +10,10 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// bindFormat binds format(pattern, …). It infers from the pattern whether to use PostgreSQL or
-// DuckDB syntax.
+// bindFormat binds format(pattern, …) for a literal pattern. It infers from the pattern whether to
+// use PostgreSQL or DuckDB syntax.
 func (b *exprBinder) bindFormat(c *ast.Call) expr.Expr {
-	pattern, ok := c.Args[0].(*ast.StringLit)
-	if !ok {
-		b.a.errorf(c.Args[0], "use || to concatenate strings", "the pattern of format must be a string literal")
-		return nil
-	}
+	pattern := c.Args[0].(*ast.StringLit)
 	braces, percents := patternSyntaxes(pattern.Value, len(c.Args)-1)
 	if braces && !percents {
 		return b.bindBraceFormat(c, pattern)

@@ -13,7 +13,11 @@ import (
 // JSON-aware functions can convert them to JSON.
 
 var (
-	jsonProducers = []string{"json_object", "json_array", "to_json", "json", "json_extract"}
+	jsonProducers = []string{
+		"json_object", "json_array", "to_json", "json", "json_extract",
+		"jsonb_extract_path", "json_set", "json_insert", "json_replace", "jsonb_set", "json_remove", "json_merge_patch",
+		"json_strip_nulls",
+	}
 	jsonEmbedders = []string{"json_object", "json_array", "to_json", "json_quote", "array_to_json", "row_to_json"}
 	jsonIndexers  = []string{"list_extract", "list_element", "array_extract", "struct_extract"}
 )
@@ -51,6 +55,13 @@ func adaptToJSONText(fn string, args []expr.Expr) (string, []expr.Expr) {
 		}
 	}
 	return fn, args
+}
+
+// embedJSONText converts the value argument of an aggregate that builds JSON, if it is JSON text.
+func embedJSONText(aggregate string, args []expr.Expr) {
+	if last := len(args) - 1; last >= 0 && strings.HasPrefix(strings.ToLower(aggregate), "json") {
+		args[last] = asJSON(args[last])
+	}
 }
 
 // asJSON converts all JSON text within x to the JSON type.

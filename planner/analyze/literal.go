@@ -41,21 +41,25 @@ func (b *exprBinder) bindLiteral(e ast.Expr) expr.Expr {
 			return expr.Constant(v)
 		}
 	case *ast.TypedLit:
+		if x := relativeTime(e.Value); x != nil {
+			t, _ := b.a.bindType(&ast.TypeName{Span: e.Span, Text: e.Type})
+			return mustCast(x, t)
+		}
 		if e.Type == "DATE" {
-			if d, ok := text.ParseDay([]byte(e.Value)); ok {
+			if d, ok := text.ParseLooseDay([]byte(e.Value)); ok {
 				return &expr.Literal{Value: d, T: types.DATE}
 			}
 			b.a.errorf(e, "write DATE '2026-01-31'", "'%s' is not a valid date", e.Value)
 			return nil
 		}
 		if e.Type == "DATETIME" || e.Type == "TIMESTAMP" && b.a.usesPostgresNames() {
-			if at, ok := text.ParseDatetime([]byte(e.Value)); ok {
+			if at, ok := text.ParseLooseDatetime([]byte(e.Value)); ok {
 				return &expr.Literal{Value: at, T: types.DATETIME}
 			}
 			b.a.errorf(e, "write DATETIME '2026-01-31 10:00:00'", "'%s' is not a valid date and time", e.Value)
 			return nil
 		}
-		if at, ok := text.ParseWritten([]byte(e.Value)); ok {
+		if at, ok := text.ParseLooseTimestamp([]byte(e.Value)); ok {
 			return &expr.Literal{Value: at.Moment(), T: types.TIMESTAMP, Wall: !at.Zoned}
 		}
 		b.a.errorf(e, "write TIMESTAMP '2026-01-31 10:00:00Z'", "'%s' is not a valid timestamp", e.Value)
@@ -64,6 +68,19 @@ func (b *exprBinder) bindLiteral(e ast.Expr) expr.Expr {
 			return &expr.Literal{Value: iv, T: types.INTERVAL}
 		}
 		b.a.errorf(e, "write INTERVAL '10' SECOND or 10s", "'%s' is not a valid interval", e.Value)
+	}
+	return nil
+}
+
+// relativeTime returns the value of one of PostgreSQL's words now, today, tomorrow and yesterday,
+// or nil for any other string.
+func relativeTime(word string) expr.Expr {
+	word = strings.ToLower(strings.TrimSpace(word))
+	if word == "now" {
+		return expr.MustCall("now")
+	}
+	if days, ok := map[string]int{"yesterday": -1, "today": 0, "tomorrow": 1}[word]; ok {
+		return expr.MustCall("+", expr.MustCall("current_date"), expr.Constant(days))
 	}
 	return nil
 }

@@ -70,7 +70,7 @@ func (a *Analyzer) bindParse(t *boundTable, v *ast.Parse) {
 	var items []logical.Item
 	for _, f := range groups.Type().Fields {
 		x := expr.MustBuild(expr.NewCall("struct_extract", found.Ref(), expr.Constant(f.Name)))
-		if to, typed := want[f.Name]; typed && to.Kind != types.String {
+		if to, typed := want[f.Name]; typed && !to.IsPlainString() {
 			// an empty match is NULL, like an empty field in a file
 			x = expr.MustBuild(expr.NewCall("nullif", x, expr.Constant("")))
 			cast, err := expr.NewCast(x, to, false)

@@ -75,7 +75,7 @@ func hasClock(x expr.Expr) bool   { return x.Type().HasClock() }
 // converts to the type of the other operand.
 func isUntyped(x expr.Expr) bool {
 	_, isConstant := x.(*expr.Literal)
-	return x.Type().Kind == types.Null || isConstant && x.Type().Kind == types.String
+	return x.Type().Kind == types.Null || isConstant && x.Type().IsPlainString()
 }
 
 func isKind(kind types.Kind) func(expr.Expr) bool {
@@ -92,6 +92,16 @@ func isWord(words ...string) func(expr.Expr) bool {
 		text, _ := l.Value.(string)
 		return slices.Contains(words, strings.ToLower(text))
 	}
+}
+
+// isOffset reports whether x is a string constant such as '+02:00'.
+func isOffset(x expr.Expr) bool {
+	l, ok := x.(*expr.Literal)
+	if !ok {
+		return false
+	}
+	name, _ := l.Value.(string)
+	return strings.HasPrefix(name, "+") || strings.HasPrefix(name, "-")
 }
 
 // castToText is the key of postgresOverrides for casts to a string.
@@ -152,8 +162,12 @@ func postgresOverrides(name string) []override {
 			(make_timestamp(2003, 1, 20, $4, $5, $6) - make_timestamp(2003, 1, 20, 0, 0, 0))`,
 			isInteger, isInteger, isInteger, isInteger, isInteger, isNumber)}
 	case "timezone": // to PostgreSQL, these names are abbreviations with a fixed offset
-		return []override{overrideOf(`timezone(CASE upper($1) WHEN 'WET' THEN 'UTC' WHEN 'CET' THEN 'Etc/GMT-1'
-			WHEN 'MET' THEN 'Etc/GMT-1' WHEN 'EET' THEN 'Etc/GMT-2' ELSE $1 END, $2)`, isString, hasClock)}
+		return []override{
+			// In POSIX notation, a positive offset is west of UTC.
+			overrideOf("timezone(translate($1, '+-', '-+'), $2)", isOffset, hasClock),
+			overrideOf(`timezone(CASE upper($1) WHEN 'WET' THEN 'UTC' WHEN 'CET' THEN 'Etc/GMT-1'
+			WHEN 'MET' THEN 'Etc/GMT-1' WHEN 'EET' THEN 'Etc/GMT-2' ELSE $1 END, $2)`, isString, hasClock),
+		}
 	case castToText:
 		return []override{
 			overrideOf("$1::DATETIME::STRING || strftime($1, '%z')", isKind(types.Timestamp)),
@@ -195,7 +209,7 @@ func (b *exprBinder) overrideCall(at ast.Expr, name string, args []expr.Expr) (x
 // types differently and truncates the result to the declared length. ok is false for other casts,
 // including those to STRING, a name that PostgreSQL does not have and that generated casts use.
 func (b *exprBinder) overrideCastToText(e *ast.Cast, x expr.Expr, to types.Type) (out expr.Expr, ok bool) {
-	if b.a.env.dialect != postgresDialect || b.arguments != nil || to.Kind != types.String ||
+	if b.a.env.dialect != postgresDialect || b.arguments != nil || !to.IsPlainString() ||
 		e.Type.Text == "STRING" || x.Type().Catalog != "" || to.Catalog != "" {
 		return nil, false
 	}

@@ -100,23 +100,23 @@ func newDateSegment(written, ours string, bare bool) dateSegment {
 }
 
 // bindDateFormat binds PostgreSQL's to_char(x, pattern), to_date(x, pattern) and to_timestamp(x,
-// pattern).
+// pattern). Earlier releases translated the calls that strftime and strptime can express. The
+// native dialect still does, so that these queries keep their results and their checkpoints, and
+// run on servers that have not been upgraded yet.
 func (b *exprBinder) bindDateFormat(c *ast.Call, name string) expr.Expr {
-	x := b.bind(c.Args[0])
-	pattern, ok := b.bind(c.Args[1]).(*expr.Literal)
-	if x == nil {
-		return nil
-	}
+	args, ok := b.bindAll(c.Args)
 	if !ok {
-		b.a.errorf(c.Args[1], "write strftime(x, '%Y-%m')", "the pattern of %s must be a string literal", name)
 		return nil
 	}
-	text, _ := pattern.Value.(string)
+	x, text := args[0], ""
+	if pattern, ok := args[1].(*expr.Literal); ok {
+		text, _ = pattern.Value.(string)
+	}
 	segments, wrong := splitDatePattern(text)
-	if wrong != "" {
-		b.a.errorf(c.Args[1], "write strftime(x, '%Y-%m') or strptime(x, '%Y-%m')",
-			"%s does not support %q in the pattern %q", name, wrong, text)
-		return nil
+	t := x.Type()
+	if text == "" || wrong != "" || b.a.env.dialect == postgresDialect ||
+		name == "to_char" && (t.IsNumeric() || t.Kind == types.Interval || t.Domain == types.TimeDomain) {
+		return b.newCall(c, c.Args, name, args...)
 	}
 	if name == "to_char" {
 		return b.formatDate(c, x, segments)

@@ -3,6 +3,11 @@ package analyze
 import (
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/parser/ast"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/apache/arrow-go/v18/arrow"
 )
 
 // postgresFunctions defines the PostgreSQL functions that clients call to inspect tables and the
@@ -10,9 +15,10 @@ import (
 // Files have no constraints, indexes, triggers or comments, so the functions that describe those
 // return NULL.
 var postgresFunctions = map[string]string{
-	"version":          "'PostgreSQL ' || current_setting('server_version') || ' (rainsql)'",
-	"current_schema":   "'public'",
-	"localtimestamp":   "now()::DATETIME",
+	"version":        "'PostgreSQL ' || current_setting('server_version') || ' (rainsql)'",
+	"current_schema": "'public'",
+	"localtimestamp": "now()::DATETIME",
+	"localtime":      "now()::TIME", "current_time": "now()::TIME",
 	"current_schemas":  "CASE WHEN $1 THEN ['pg_catalog', 'public'] ELSE ['public'] END",
 	"current_database": "current_setting('rainsql.database')", "current_catalog": "current_setting('rainsql.database')",
 	"current_user": "current_setting('rainsql.user')", "session_user": "current_setting('rainsql.user')",
@@ -23,7 +29,12 @@ var postgresFunctions = map[string]string{
 	"pg_type_is_visible":  "$1 IS NOT NULL", "pg_function_is_visible": "$1 IS NOT NULL",
 	"pg_collation_is_visible":    "$1 IS NOT NULL",
 	"pg_relation_is_publishable": "false", "pg_is_in_recovery": "false", "pg_my_temp_schema": "0",
-	"pg_backend_pid": "1",
+	"pg_backend_pid": "1", "pg_is_other_temp_schema": "CASE WHEN $1 IS NOT NULL THEN false END",
+	// Other sessions cannot be signaled, which these functions report by returning false.
+	"pg_terminate_backend": "CASE WHEN $1 IS NOT NULL THEN false END",
+	"pg_cancel_backend":    "CASE WHEN $1 IS NOT NULL THEN false END",
+	"pg_indexes_size":      "CASE WHEN $1 IS NOT NULL THEN 0 END", "pg_client_encoding": "'UTF8'",
+	"getdatabaseencoding": "'UTF8'", "quote_nullable": "coalesce(quote_literal($1), 'NULL')",
 
 	"pg_get_expr": "$1::STRING", "pg_get_constraintdef": "NULL::STRING", "pg_get_indexdef": "NULL::STRING",
 	"pg_get_ruledef":    "NULL::STRING",
@@ -86,7 +97,7 @@ const quoteIdent = `CASE WHEN $1 ~ '^[a-z_][a-z0-9_]*$' AND NOT contains(' ` +
 var postgresValues = map[string]bool{
 	"current_user": true, "session_user": true, "current_role": true, "current_catalog": true,
 	"current_schema": true, "user": true,
-	"current_date": true, "current_timestamp": true, "localtimestamp": true,
+	"current_date": true, "current_timestamp": true, "localtimestamp": true, "localtime": true, "current_time": true,
 }
 
 // bindPostgresFunction binds a call of a PostgreSQL-only function. ok is false if name is not such
@@ -95,10 +106,16 @@ func (b *exprBinder) bindPostgresFunction(c *ast.Call, name string) (x expr.Expr
 	switch {
 	case name == "current_setting":
 		return b.bindCurrentSetting(c), true
-	case name == "format" && len(c.Args) > 0:
-		return b.bindFormat(c), true
 	case name == "json_build_object", name == "jsonb_build_object":
 		return b.bindCall(c, "json_object", c.Args...), true
+	case name == "json_build_array", name == "jsonb_build_array":
+		return b.bindCall(c, "json_array", c.Args...), true
+	case name == "to_jsonb":
+		return b.bindCall(c, "to_json", c.Args...), true
+	case name == "pg_postmaster_start_time":
+		return expr.Constant(arrow.Timestamp(processStart.UnixMicro())), true
+	case name == "pg_database_size":
+		return b.bindDatabaseSize(c), true
 	case name == "lookup" && c.Schema != nil:
 		return b.bindCatalogLookup(c), true
 	}
@@ -116,6 +133,14 @@ func (b *exprBinder) bindPostgresFunction(c *ast.Call, name string) (x expr.Expr
 // bindPostgresOverload binds a call of a function that has a different signature in PostgreSQL. ok
 // is false for all other calls.
 func (b *exprBinder) bindPostgresOverload(c *ast.Call, name string) (x expr.Expr, ok bool) {
+	if name == "format" && len(c.Args) > 0 {
+		if _, isLiteral := c.Args[0].(*ast.StringLit); isLiteral {
+			return b.bindFormat(c), true
+		}
+	}
+	if len(c.Args) > 2 && (name == "json_extract_path" || name == "json_extract_path_text") {
+		return b.bindCall(c, "jsonb"+strings.TrimPrefix(name, "json"), c.Args...), true
+	}
 	if len(c.Args) != 2 {
 		return nil, false
 	}
@@ -126,4 +151,22 @@ func (b *exprBinder) bindPostgresOverload(c *ast.Call, name string) (x expr.Expr
 		return b.bindDateFormat(c, name), true
 	}
 	return nil, false
+}
+
+// processStart is the result of pg_postmaster_start_time.
+var processStart = time.Now()
+
+// bindDatabaseSize binds pg_database_size as the sum of pg_relation_size over all tables.
+func (b *exprBinder) bindDatabaseSize(c *ast.Call) expr.Expr {
+	const pageBytes = 8192
+	_, sizes, ok := b.a.catalogColumns(c, "pg_class.relpages")
+	if !ok {
+		return nil
+	}
+	total := int64(0)
+	for _, size := range sizes {
+		pages, _ := strconv.ParseInt(size, 10, 64)
+		total += pages * pageBytes
+	}
+	return expr.Constant(total)
 }

@@ -108,6 +108,17 @@ func (a *Analyzer) rowFunction(name string, args []ast.Expr) ast.Expr {
 			split.Schema = &ast.Name{Span: at, Text: "pg_catalog"}
 			return split
 		}
+	case "json_array_elements", "jsonb_array_elements", "json_array_elements_text", "jsonb_array_elements_text",
+		"json_object_keys", "jsonb_object_keys":
+		switch all := (&ast.StringLit{Span: at, Value: "$[*]"}); {
+		case len(args) != 1 || a.env.macros.get(name) != nil:
+		case strings.HasSuffix(name, "_keys"):
+			return call("json_keys", args[0])
+		case strings.HasSuffix(name, "_text"):
+			return call("json_extract_string", args[0], all)
+		default:
+			return call("json_extract", args[0], all)
+		}
 	case "generate_subscripts":
 		return call("generate_series", &ast.NumberLit{Span: at, Text: "1"}, call("len", args[0]))
 	case "_pg_expandarray":
@@ -261,6 +272,9 @@ func (a *Analyzer) bindRowFunction(s *ast.Source, name string) (t *boundTable, o
 	a.bindUnnest(t, &ast.Unnest{Span: s.Span, Expr: rows, Alias: &column, Ordinality: s.Ordinality})
 	if len(a.diags.List) > before {
 		return unknownTable(), true
+	}
+	if strings.Contains(name, "_array_elements") { // PostgreSQL calls the column "value"
+		t.scope.entries[0].synonym = "value"
 	}
 	return t, true
 }

@@ -67,6 +67,10 @@ func binaryEncoder(column arrow.Array, t types.Type) encoder {
 			dst = network.AppendUint64(dst, uint64(v.Nanoseconds/1000))
 			return network.AppendUint32(network.AppendUint32(dst, uint32(v.Days)), uint32(v.Months))
 		}
+	case *array.StringView:
+		if t.Domain != types.NoDomain {
+			return domainBinaryEncoder(a, t.Domain)
+		}
 	case *array.BinaryView:
 		return func(dst []byte, i int) []byte { return append(dst, a.Value(i)...) }
 	case array.ListLike:
@@ -75,6 +79,18 @@ func binaryEncoder(column arrow.Array, t types.Type) encoder {
 		}
 	}
 	return textEncoder(column, t, nil) // text and JSON are the same in both formats
+}
+
+// domainBinaryEncoder returns an encoder for a column of TIMEs or UUIDs.
+func domainBinaryEncoder(a *array.StringView, d types.Domain) encoder {
+	return func(dst []byte, i int) []byte {
+		if d == types.TimeDomain {
+			micros, _ := text.ParseTimeOfDay([]byte(a.Value(i)))
+			return network.AppendUint64(dst, uint64(micros))
+		}
+		id, _ := text.ParseUUID([]byte(a.Value(i)))
+		return append(dst, id[:]...)
+	}
 }
 
 // These are the NaN bit patterns that PostgreSQL sends. Go's NaN has an extra bit set.

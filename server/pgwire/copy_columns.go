@@ -26,6 +26,9 @@ type copyColumn struct {
 // PostgreSQL, values are collected as strings and cast in bulk.
 func newCopyColumn(f types.Field, isBinary bool, zone string) (*copyColumn, error) {
 	c := &copyColumn{Field: f, isBinary: isBinary}
+	if isBinary && f.Type.Domain != types.NoDomain {
+		return c, nil
+	}
 	switch f.Type.Kind {
 	case types.String, types.Decimal, types.Json:
 	case types.Bool, types.Bytes, types.List, types.Struct:
@@ -36,7 +39,7 @@ func newCopyColumn(f types.Field, isBinary bool, zone string) (*copyColumn, erro
 		}
 	}
 	c.texts = array.NewStringViewBuilder(memory.DefaultAllocator)
-	if f.Type.Kind == types.String {
+	if f.Type.IsPlainString() {
 		return c, nil
 	}
 	cast, err := expr.NewAssignment(&expr.Column{T: types.STRING}, f.Type)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/types"
 )
 
@@ -96,7 +97,9 @@ func readText(s string, t types.Type) (*expr.Literal, error) {
 			return readNumber(s)
 		}
 	case types.String:
-		return expr.Constant(s), nil
+		if t.IsPlainString() {
+			return expr.Constant(s), nil
+		}
 	case types.Bool:
 		switch word := strings.ToLower(strings.TrimSpace(s)); word {
 		case "t", "tr", "tru", "true", "y", "ye", "yes", "on", "1":
@@ -217,7 +220,13 @@ func readBinary(oid uint32, data []byte) (*expr.Literal, error) {
 	case oidNumeric:
 		return readBinaryNumeric(data)
 	case oidUUID:
-		return expr.Constant(fmt.Sprintf("%x-%x-%x-%x-%x", data[:4], data[4:6], data[6:8], data[8:10], data[10:])), nil
+		return &expr.Literal{Value: string(text.AppendUUID(nil, [16]byte(data))), T: t}, nil
+	case oidTime:
+		micros := int64(network.Uint64(data))
+		if micros < 0 || micros > microsPerDay {
+			return nil, newError(datetimeOverflow, "", "time out of range")
+		}
+		return &expr.Literal{Value: string(text.AppendTimeOfDay(nil, micros)), T: t}, nil
 	case oidJSONB:
 		if len(data) == 0 || data[0] != 1 {
 			return nil, errWrongBinary
@@ -239,7 +248,7 @@ func binarySize(oid uint32) int {
 		return 2
 	case oidInt4, oidOID, oidFloat4, oidDate:
 		return 4
-	case oidInt8, oidFloat8, oidTimestamp, oidTimestamptz:
+	case oidInt8, oidFloat8, oidTime, oidTimestamp, oidTimestamptz:
 		return 8
 	case oidInterval, oidUUID:
 		return 16

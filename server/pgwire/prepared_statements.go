@@ -65,7 +65,7 @@ var typeNames = sync.OnceValue(func() map[string]uint32 {
 		"varchar": oidVarchar, "character varying": oidVarchar, "bytea": oidBytea, "date": oidDate,
 		"timestamp": oidTimestamp, "timestamp without time zone": oidTimestamp,
 		"timestamptz": oidTimestamptz, "timestamp with time zone": oidTimestamptz, "interval": oidInterval,
-		"json": oidJSON, "jsonb": oidJSONB, "uuid": oidUUID,
+		"json": oidJSON, "jsonb": oidJSONB, "uuid": oidUUID, "time": oidTime, "time without time zone": oidTime,
 		"oid": oidOID, "name": oidName, "unknown": 0,
 	}
 })

@@ -25,6 +25,7 @@ const (
 	oidBPChar      = 1042
 	oidVarchar     = 1043
 	oidDate        = 1082
+	oidTime        = 1083
 	oidTimestamp   = 1114
 	oidTimestamptz = 1184
 	oidInterval    = 1186
@@ -38,7 +39,7 @@ var arrays = [...]struct{ element, array uint32 }{
 	{oidBool, 1000}, {oidBytea, 1001}, {oidInt8, 1016}, {oidInt2, 1005}, {oidInt4, 1007}, {oidText, 1009},
 	{oidOID, 1028}, {oidJSON, 199}, {oidFloat4, 1021}, {oidFloat8, 1022}, {oidVarchar, 1015},
 	{oidDate, 1182}, {oidTimestamp, 1115}, {oidTimestamptz, 1185}, {oidInterval, 1187}, {oidNumeric, 1231},
-	{oidUUID, 2951}, {oidJSONB, 3807}, {oidName, 1003},
+	{oidUUID, 2951}, {oidJSONB, 3807}, {oidName, 1003}, {oidTime, 1183},
 }
 
 // arrayOf returns the OID of the array type for oid, or 0 if it has none.
@@ -93,6 +94,10 @@ func valueType(oid uint32) (t types.Type, ok bool) {
 		return types.TIMESTAMP, true
 	case oidInterval:
 		return types.INTERVAL, true
+	case oidTime:
+		return types.TIME, true
+	case oidUUID:
+		return types.UUID, true
 	}
 	return types.Type{}, false
 }

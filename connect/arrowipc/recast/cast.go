@@ -43,7 +43,7 @@ func CanCast(from, to types.Type) bool {
 // true for the types.
 func Cast(mem memory.Allocator, a arrow.Array, from, to types.Type) (arrow.Array, error) {
 	switch {
-	case from.Equal(to):
+	case from.Equal(to), from.Kind == types.String && to.IsPlainString():
 		a.Retain()
 		return a, nil
 	case to.Kind == types.List:
@@ -54,6 +54,9 @@ func Cast(mem memory.Allocator, a arrow.Array, from, to types.Type) (arrow.Array
 	c := caster{mem: mem, a: a, from: from, to: to, valid: vec.ValidityOf(a), print: printer(a, from)}
 	switch to.Kind {
 	case types.String:
+		if to.Domain != types.NoDomain {
+			return c.canonical()
+		}
 		return c.text(utf8.Valid)
 	case types.Bytes:
 		return c.text(func([]byte) bool { return true })
@@ -143,6 +146,20 @@ func (c *caster) text(ok func([]byte) bool) (arrow.Array, error) {
 		out.Append(scratch)
 	}
 	return out.Finish(), nil
+}
+
+// canonical converts the values to the canonical text of a TIME or UUID.
+func (c *caster) canonical() (arrow.Array, error) {
+	print, valid := c.print, true
+	var written []byte
+	c.print = func(dst []byte, i int) []byte {
+		written = print(written[:0], i)
+		if dst, valid = text.AppendCanonical(dst, c.to.Domain, written); !valid {
+			return append(dst[:0], written...)
+		}
+		return dst
+	}
+	return c.text(func([]byte) bool { return valid })
 }
 
 func (c *caster) bools() (arrow.Array, error) {

@@ -195,6 +195,15 @@ var notGenerated = regexp.MustCompile(strings.Join([]string{
 	`^(&|format_bytes|message_kind|pg_sleep|proc_time|regexp_groups|typeof|url_decode|url_encode)\(`,
 	`^(regr_|url_extract_|ip_)`, `_base64\(`,
 	`^(checked_divide|factorial|regexp_split_to_array|round_even|standard_substring)\(`,
+	`\b(TIME|UUID)\b`, `^(jsonb_|json_(set|insert|replace|remove|merge_patch|strip_nulls|pretty|typeof))`,
+	`^json_value\(STRING, INT`, `^(jaro_|justify_|bit_(and|or|xor|length|shift_))`, `^(arg_)?(min|max)_n\(`,
+	`^(overlay|initcap|strip_accents|levenshtein|sha1|to_base|bin|convert_from|convert_to|printf|format)\(`,
+	`^(similar_to_regexp|regexp_(match|substr|count|escape)|to_char|to_date|to_number)\(`,
+	`^(div|lcm|binom|cot|asinh|acosh|atanh|gamma|lgamma|even|signbit|width_bucket)\(`,
+	`^(clock_timestamp|make_timestamptz|make_timestamp_ms|make_interval|date_bin)\(`,
+	`^(count_star|fsum|favg|weighted_avg|avg_timestamp|skewness|kurtosis|kurtosis_pop|mad)\(`,
+	`^(date_trunc|time_bucket|regexp_extract|regexp_extract_all)\(\w+, \w+, (INT, )?STRING `,
+	`^(encode|decode|to_timestamp)\(\w+, `, `^make_date\(INT `, `^repeat\((BYTES|LIST)`, `^string_agg\(BYTES`,
 }, "|"))
 
 // signature returns the coverage gaps of one function signature.

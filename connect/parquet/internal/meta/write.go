@@ -69,6 +69,7 @@ func writeElement(w *thrift.Writer, e Element, root bool) {
 func writeLogical(w *thrift.Writer, e Element) {
 	number := map[Logical]int16{
 		String: 1, List: 3, Decimal: 5, Date: 6, TimestampMicros: 8, Int8: 10, Int16: 10, Unknown: 11, JSON: 12,
+		TimeMicros: 7, UUID: 14,
 	}[e.Logical]
 	if number == 0 {
 		return
@@ -79,7 +80,7 @@ func writeLogical(w *thrift.Writer, e Element) {
 	case Decimal:
 		w.I32(1, e.Scale)
 		w.I32(2, e.Precision)
-	case TimestampMicros:
+	case TimestampMicros, TimeMicros:
 		w.Bool(1, !e.LocalTime)
 		w.Struct(2)
 		w.Struct(2)
