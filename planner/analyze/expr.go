@@ -212,8 +212,8 @@ func (b *exprBinder) bindColumn(n ast.Node, table string, name ast.Name) expr.Ex
 func (b *exprBinder) bindField(e *ast.Field) expr.Expr {
 	t, ok := e.X.(*ast.Ref)
 	if inner, nested := e.X.(*ast.Field); nested { // a schema-qualified column, as in public.orders.id
-		if schema, isName := inner.X.(*ast.Ref); isName && catalogSchemas[strings.ToLower(schema.Name.Text)] &&
-			!b.hasTable(schema.Name.Text) && b.hasTable(inner.Name.Text) {
+		if schema, isName := inner.X.(*ast.Ref); isName && b.isSchemaName(schema.Name.Text) &&
+			b.hasTable(inner.Name.Text) {
 			return b.bindColumn(e, inner.Name.Text, e.Name)
 		}
 	}
@@ -442,7 +442,9 @@ func (b *exprBinder) bindIn(e *ast.In) expr.Expr {
 	if x == nil || !ok {
 		return nil
 	}
-	out, err := expr.NewIn(x, list, e.Not)
+	operands := append([]expr.Expr{x}, list...)
+	b.compareInDomain("in", operands)
+	out, err := expr.NewIn(operands[0], operands[1:], e.Not)
 	if err != nil {
 		b.reportCallError(e, append([]ast.Expr{e.X}, e.List...), err)
 		return nil
@@ -474,6 +476,11 @@ func (b *exprBinder) bindCast(e *ast.Cast) expr.Expr {
 	x := b.bind(e.X)
 	if !ok || x == nil {
 		return nil
+	}
+	if l, isLiteral := x.(*expr.Literal); isLiteral && t.IsTemporal() {
+		if word, _ := l.Value.(string); relativeTime(word) != nil {
+			return mustCast(relativeTime(word), t)
+		}
 	}
 	x = b.a.parseJSONFields(b.a.beforeCast(x, t), t)
 	if b.a.isAnyNumeric(e.Type, x.Type()) {
