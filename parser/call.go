@@ -85,14 +85,7 @@ func (c *cursor) sqlArguments(f *ast.Call) bool {
 			f.Args = append(f.Args, c.operand(precOr, "after "+word))
 		}
 	case "overlay":
-		f.Args = []ast.Expr{c.operand(precOr, "in the arguments of overlay")}
-		if ok = c.acceptWord("PLACING"); ok {
-			f.Args = append(f.Args, c.operand(precOr, "after PLACING"))
-			c.expectWord("FROM", "in overlay")
-			if f.Args = append(f.Args, c.operand(precOr, "after FROM")); c.acceptWord("FOR") {
-				f.Args = append(f.Args, c.operand(precOr, "after FOR"))
-			}
-		}
+		f.Args, ok = c.overlayArguments(), true
 	case "position":
 		x := c.operand(precConcat, "in the arguments of position")
 		if ok = c.acceptWord("IN"); ok {
@@ -120,6 +113,20 @@ func (c *cursor) sqlArguments(f *ast.Call) bool {
 		c.end = end
 	}
 	return ok
+}
+
+// overlayArguments parses x PLACING y FROM start [FOR length], or plain arguments.
+func (c *cursor) overlayArguments() []ast.Expr {
+	args := c.arguments("overlay")
+	if len(args) > 1 || !c.acceptWord("PLACING") {
+		return args
+	}
+	args = append(args, c.operand(precOr, "after PLACING"))
+	c.expectWord("FROM", "in overlay")
+	if args = append(args, c.operand(precOr, "after FROM")); c.acceptWord("FOR") {
+		args = append(args, c.operand(precOr, "after FOR"))
+	}
+	return args
 }
 
 // keepsNulls lists the aggregates whose result IGNORE NULLS changes.

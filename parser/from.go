@@ -134,7 +134,8 @@ func lacksCondition(v ast.Verb) bool {
 func (c *cursor) startsJoinCondition() bool {
 	if c.isWord("ON") {
 		next := c.peekAt(2)
-		return !strings.EqualFold(c.peek2().Value, "CONFLICT") || next.Value != "(" && !strings.EqualFold(next.Value, "DO")
+		return !strings.EqualFold(c.peek2().Value, "CONFLICT") ||
+			next.Value != "(" && !strings.EqualFold(next.Value, "DO")
 	}
 	return c.isWord("USING") && !c.startsUsingSample()
 }
@@ -197,8 +198,8 @@ func (c *cursor) unnestHasCondition() bool {
 		}
 	}
 	next := c.peekAt(2)
-	return c.startsJoinCondition() &&
-		(lex.WordOf(c.peek2()) != "TRUE" || lex.WordOf(next) == "AND" || lex.WordOf(next) == "OR" || binaryFollows(next))
+	continues := lex.WordOf(next) == "AND" || lex.WordOf(next) == "OR" || binaryFollows(next)
+	return c.startsJoinCondition() && (lex.WordOf(c.peek2()) != "TRUE" || continues)
 }
 
 // dependsOnLeftSide reports whether v is a join whose result depends on whether its left side

@@ -18,8 +18,10 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "rewrite the golden files")
 
+// TestGolden also covers testdata/sql. Completion does not know the syntax there, and the formatter
+// adds parentheses to some of it, so the tests that use every script in testdata/format skip it.
 func TestGolden(t *testing.T) {
-	files, err := filepath.Glob("testdata/format/*.rql")
+	files, err := filepath.Glob("testdata/*/*.rql")
 	if err != nil || len(files) == 0 {
 		t.Fatal("no test data", err)
 	}
@@ -163,5 +165,14 @@ func TestCommentsAnywhere(t *testing.T) {
 			}
 			t.Run(fmt.Sprintf("%s/%d", filepath.Base(file), seed), func(t *testing.T) { check(t, sb.String()) })
 		}
+	}
+}
+
+// TestOperatorsOfAdjacentTokens covers the operators that TestCommentsAnywhere cannot, because a
+// comment must not separate their characters or their operand.
+func TestOperatorsOfAdjacentTokens(t *testing.T) {
+	const want = "TRANSFORM a << 1 >> 2, j ? 'k', l::LIST<LIST<INT>>;\n"
+	if got := check(t, "select a<<1>>2, j?'k', l::list<list<int>>"); got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

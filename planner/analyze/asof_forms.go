@@ -52,9 +52,9 @@ func (on *asofCondition) addOtherCondition(x expr.Expr, right *boundTable) {
 	}
 }
 
-// bindAsofByPairs plans an ASOF JOIN as an ordinary join on the whole condition. A semi or anti join
-// needs nothing more, because a closest match exists if any match does. Other joins then keep the
-// best pair for each left row.
+// bindAsofByPairs plans an ASOF JOIN as an ordinary join on the whole condition. A semi or anti
+// join needs nothing more, because a closest match exists if any match does. Other joins then keep
+// the best pair for each left row.
 func (a *Analyzer) bindAsofByPairs(t, right *boundTable, v *ast.Join, on asofCondition) {
 	if on.op == "NEAREST" || v.Within != nil {
 		a.errorf(v, "", "NEAREST and WITHIN require an inner or left ASOF JOIN whose other conditions are "+

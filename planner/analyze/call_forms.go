@@ -75,7 +75,8 @@ func (a *Analyzer) withoutNamedArguments(c *ast.Call) ast.Expr {
 	}
 	parameters := a.parametersOf(c)
 	if parameters == nil {
-		a.errorf(c, "pass the arguments by position", "%s does not accept named arguments", strings.ToLower(c.Name.Text))
+		a.errorf(c, "pass the arguments by position", "%s does not accept named arguments",
+			strings.ToLower(c.Name.Text))
 		return nil
 	}
 	first := slices.IndexFunc(c.Args, isNamedArgument)
@@ -191,8 +192,8 @@ func (b *exprBinder) bindComprehension(e *ast.Comprehension) expr.Expr {
 	case len(e.If.Params) == 1:
 		return b.bind(callAt(at, "list_transform", callAt(at, "list_filter", e.List, e.If), e.Value))
 	}
-	// Filtering first would change the positions. Instead, wrap each value in a list, and let flatten
-	// skip the lists that are NULL.
+	// Filtering first would change the positions. Instead, wrap each value in a list, and let
+	// flatten skip the lists that are NULL.
 	wrapped := *e.Value
 	wrapped.Body = &ast.Case{Span: at, Whens: []ast.CaseWhen{
 		{If: e.If.Body, Then: &ast.ListLit{Span: at, Items: []ast.Expr{e.Value.Body}}},

@@ -67,6 +67,7 @@ type expander struct {
 // expandVerb returns v with COLUMNS(…), ORDER BY *, unnested structs and lists of quantiles written
 // out. It returns nil after an error.
 func (a *Analyzer) expandVerb(t *boundTable, v ast.Verb) ast.Verb {
+	written := v
 	if s, ok := v.(*ast.Select); ok && s.GroupBy != nil && len(s.GroupBy.Keys) == 1 &&
 		isWordAll(s.GroupBy.Keys[0].Expr) && !t.scope.hasColumn("all") { // the parser cannot rule out a column
 		all := *s
@@ -80,7 +81,7 @@ func (a *Analyzer) expandVerb(t *boundTable, v ast.Verb) ast.Verb {
 		return nil
 	}
 	input := t.scope.schema()
-	if known, ok := a.expansions[v]; ok && slices.EqualFunc(known.input, input, func(x, y types.Field) bool {
+	if known, ok := a.expansions[written]; ok && slices.EqualFunc(known.input, input, func(x, y types.Field) bool {
 		return x.Name == y.Name && x.Type.Equal(y.Type)
 	}) {
 		return known.result
@@ -93,7 +94,7 @@ func (a *Analyzer) expandVerb(t *boundTable, v ast.Verb) ast.Verb {
 	if a.expansions == nil {
 		a.expansions = map[ast.Verb]expansion{}
 	}
-	a.expansions[v] = expansion{input, result}
+	a.expansions[written] = expansion{input, result}
 	return result
 }
 

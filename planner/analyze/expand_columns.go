@@ -28,14 +28,14 @@ func (x *expander) repeatForColumns(it *ast.Item) (out []*ast.Item) {
 	if first == nil {
 		return []*ast.Item{{Span: it.Span, Expr: e, Alias: quotedName(it.Span, x.a.itemName(it))}}
 	}
-	text, size := x.a.nodeText(first), 0
+	text := x.a.nodeText(first)
 	if other := findCall(e, func(c *ast.Call) bool { return isColumns(c) && x.a.nodeText(c) != text }); other != nil {
 		x.errorf(other, "", "all uses of COLUMNS(…) in an expression must select the same columns")
 		return nil
 	}
-	ast.Walk(e, func(ast.Expr) bool { size++; return true })
-	for _, column := range x.selectColumns(first) {
-		x.a.reserveExprNodes(size)
+	columns := x.selectColumns(first)
+	x.a.reserveRepeats(e, len(columns))
+	for _, column := range columns {
 		name := column.name
 		if it.Alias != nil {
 			name = column.substitute(it.Alias.Text)

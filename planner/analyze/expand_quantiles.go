@@ -16,7 +16,8 @@ var quantileFunctions = []string{
 // fractionsOf returns the fractions of a call such as quantile_cont(x, [0.25, 0.75]). It returns
 // nil for any other call.
 func (a *Analyzer) fractionsOf(c *ast.Call) []ast.Expr {
-	if len(c.Args) != 2 || !slices.ContainsFunc(quantileFunctions, func(f string) bool { return a.isBuiltinCall(c, f) }) {
+	isCalled := func(function string) bool { return a.isBuiltinCall(c, function) }
+	if len(c.Args) != 2 || !slices.ContainsFunc(quantileFunctions, isCalled) {
 		return nil
 	}
 	list := ast.Unparen(c.Args[1])
@@ -45,6 +46,7 @@ func (x *expander) withQuantileLists(e ast.Expr) ast.Expr {
 		if !ok || x.a.fractionsOf(c) == nil {
 			return e
 		}
+		x.a.reserveRepeats(c.Args[0], len(x.a.fractionsOf(c))+1)
 		list := &ast.ListLit{Span: c.Span}
 		for _, fraction := range x.a.fractionsOf(c) {
 			list.Items = append(list.Items, x.quantile(*c, fraction))

@@ -181,7 +181,8 @@ func (a *Analyzer) valuesOfPivotKey(t *boundTable, k *ast.PivotKey) []pivotColum
 		if it.Alias != nil {
 			name = it.Alias.Text
 		}
-		values = append(values, pivotColumn{name, &ast.Binary{Span: it.Span, Op: "IS NOT DISTINCT FROM", X: k.Expr, Y: value}})
+		cond := &ast.Binary{Span: it.Span, Op: "IS NOT DISTINCT FROM", X: k.Expr, Y: value}
+		values = append(values, pivotColumn{name, cond})
 	}
 	if len(values) > 0 {
 		return values

@@ -77,7 +77,7 @@ func unlessNull(x, value expr.Expr) expr.Expr {
 }
 
 // evaluatedOnce returns use(x). Unless x is a column or a lambda parameter, it is passed to the
-// result as a lambda parameter, so that a result with many uses of x does not copy or reevaluate it.
+// result as a lambda parameter, so that a result with many uses of x evaluates it only once.
 func (a *Analyzer) evaluatedOnce(x expr.Expr, use func(expr.Expr) expr.Expr) expr.Expr {
 	switch x.(type) {
 	case *expr.Column, *expr.Element:
@@ -185,7 +185,9 @@ func (a *Analyzer) adaptToRowValues(fn string, args []expr.Expr) (string, []expr
 
 // nameRowFields gives each row value in args the field names of the first struct in args.
 func (a *Analyzer) nameRowFields(args []expr.Expr) {
-	at := slices.IndexFunc(args, func(x expr.Expr) bool { return x.Type().Kind == types.Struct && !isRowType(x.Type()) })
+	at := slices.IndexFunc(args, func(x expr.Expr) bool {
+		return x.Type().Kind == types.Struct && !isRowType(x.Type())
+	})
 	if at < 0 {
 		return
 	}

@@ -49,6 +49,13 @@ func (a *Analyzer) typeOf(e ast.Expr, s *scope) types.Type {
 	return types.NULL
 }
 
+// reserveRepeats accounts for n copies of e, before they are made.
+func (a *Analyzer) reserveRepeats(e ast.Expr, n int) {
+	size := 0
+	ast.Walk(e, func(ast.Expr) bool { size++; return true })
+	a.reserveExprNodes(size * n)
+}
+
 // findCall returns the first call in e that satisfies the test, or nil.
 func findCall(e ast.Expr, test func(*ast.Call) bool) (found *ast.Call) {
 	ast.Walk(e, func(e ast.Expr) bool {

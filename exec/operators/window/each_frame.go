@@ -62,7 +62,8 @@ func (a *windowAggregate) aggregateEachFrame() (arrow.Array, error) {
 	defer func() { vec.ReleaseAll(parts) }()
 	for from := 0; from < len(a.from); {
 		to, rows := from, int64(0)
-		for to < len(a.from) && (to == from || to%a.segments != 0 || rows+int64(a.to[to]-a.from[to]) <= maxRowsPerUpdate) {
+		for to < len(a.from) &&
+			(to == from || to%a.segments != 0 || rows+int64(a.to[to]-a.from[to]) <= maxRowsPerUpdate) {
 			rows += int64(a.to[to] - a.from[to])
 			to++
 		}
