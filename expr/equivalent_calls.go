@@ -13,8 +13,8 @@ func equivalentCall(fn string, args []Expr) (Expr, error) {
 	switch n := len(args); {
 	case fn == "typeof" && n == 1:
 		// The kernel sees only the Arrow layout, in which TIME and UUID are strings.
-		if s := (types.Schema{{Type: args[0].Type()}}); !s.Equal(s.WithoutDomains()) {
-			return Constant(args[0].Type().String()), nil
+		if t := args[0].Type(); !t.Equal(t.WithoutDomains()) {
+			return Constant(t.String()), nil
 		}
 	case fn == "age" && n == 1:
 		return NewCall("age", MustCall("current_date"), args[0])

@@ -44,6 +44,11 @@ func (p *printer) write(s string) { p.b.WriteString(s) }
 
 // expr writes e, in parentheses if its precedence is lower than the given minimum.
 func (p *printer) expr(e Expr, min int) {
+	// A cast from TIME or UUID to STRING is omitted, because checkpoints identify their states by
+	// this text, and earlier releases read these types as STRING.
+	if c, ok := e.(*Cast); ok && !c.Arg.Type().Equal(c.T) && c.Arg.Type().WithoutDomains().Equal(c.T) {
+		e = c.Arg
+	}
 	b := precedence(e)
 	if b < min {
 		p.write("(")

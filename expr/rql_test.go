@@ -232,7 +232,10 @@ func (r *reader) primary() Expr {
 	}
 	for depth := range r.over {
 		params := r.over[len(r.over)-1-depth]
-		if i, ok, _ := params.Index(t); ok {
+		if i, ok, _ := params.Index(t); ok && len(params) == reduceParameters {
+			step := &Element{Depth: depth, Name: "step", T: ReduceParameter(params[i].Type)}
+			return MustCall("struct_extract", step, Constant(step.T.Fields[i].Name))
+		} else if ok {
 			return &Element{Depth: depth, Place: i == 1, Name: t, T: params[i].Type}
 		}
 	}
@@ -242,6 +245,9 @@ func (r *reader) primary() Expr {
 	}
 	return &Column{ID: i, Name: r.cols[i].Name, T: r.cols[i].Type}
 }
+
+// reduceParameters is the number of parameters that only a lambda of list_reduce has.
+const reduceParameters = 3
 
 // lambda parses the arguments of f(list, x -> body) or f(list, (x, i) -> body).
 func (r *reader) lambda(fn string) Expr {
@@ -258,6 +264,9 @@ func (r *reader) lambda(fn string) Expr {
 		r.next()
 	}
 	r.next()
+	if fn == "list_reduce" {
+		params = types.Schema{params[0], {Name: params[1].Name, Type: elem}, {Name: "index", Type: types.INT}}
+	}
 	r.over = append(r.over, params)
 	body := r.expr(0)
 	r.over = r.over[:len(r.over)-1]

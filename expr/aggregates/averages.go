@@ -28,7 +28,7 @@ func averageEntries() []*Function {
 				return numericState[int64]{1, t >> lowBits, t & (1<<lowBits - 1)}
 			},
 		}.configure(agg("avg_timestamp", "average of timestamps; also written avg(t)",
-			"avg_timestamp(to_timestamp(x))", "1970-01-01 00:00:02", "TIMESTAMP -> TIMESTAMP"), types.INT),
+			"avg_timestamp(DATE '2026-01-01' + x)", "2026-01-03 00:00:00", "TIMESTAMP -> TIMESTAMP"), types.INT),
 	}
 }
 

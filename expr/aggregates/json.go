@@ -16,8 +16,8 @@ func jsonEntries() []*Function {
 	return []*Function{
 		agg("json_agg", "collects all values, including NULLs, into a JSON array", "json_agg(x)", "[1,2,3]",
 			"any -> JSON").withAliases("jsonb_agg", "json_group_array").withCollectedRows(collectJSON),
-		agg("json_object_agg", "collects keys and values into a JSON object", "json_object_agg(x, -x)",
-			`{"1":-1,"2":-2,"3":-3}`, "any, any -> JSON").withAliases("jsonb_object_agg", "json_group_object").
+		agg("json_object_agg", "collects keys and values into a JSON object", "json_object_agg(concat('k', x), x)",
+			`{"k1":1,"k2":2,"k3":3}`, "any, any -> JSON").withAliases("jsonb_object_agg", "json_group_object").
 			withCollectedRows(collectJSON),
 		agg("histogram", "JSON object that maps each distinct value to its count, in ascending order of the values",
 			"histogram(x % 2)", `{"0":1,"1":2}`, "T -> JSON").withUnorderedValues(newHistogram),

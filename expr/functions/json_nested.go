@@ -45,7 +45,16 @@ func nestedTextKernel(to types.Type, try bool) kernel {
 		parse = tryParseJSON
 	}
 	return func(c *kernelCall) (arrow.Array, error) {
-		docs, err := parse(&kernelCall{mem: c.mem, n: c.n, args: c.args, t: types.JSON, env: c.env, memo: c.memo})
+		args := c.args
+		if to.Kind == types.List && !to.Elem.IsNested() && to.Elem.Kind != types.Json && hasArrayLiteral(args[0].Arr) {
+			texts, err := arrayLiteralsAsJSON(&kernelCall{mem: c.mem, n: c.n, args: args, t: types.STRING, env: c.env})
+			if err != nil {
+				return nil, err
+			}
+			defer texts.Release()
+			args = []Vector{{Arr: texts}}
+		}
+		docs, err := parse(&kernelCall{mem: c.mem, n: c.n, args: args, t: types.JSON, env: c.env, memo: c.memo})
 		if err != nil {
 			return nil, err
 		}

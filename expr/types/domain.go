@@ -26,10 +26,15 @@ func (t Type) IsPlainString() bool { return t.Kind == String && t.Domain == NoDo
 func (s Schema) WithoutDomains() Schema {
 	out := make(Schema, len(s))
 	for i, f := range s {
-		out[i] = Field{Name: f.Name, Type: f.Type.replaceTypes(func(t Type) Type {
-			t.Domain = NoDomain
-			return t
-		})}
+		out[i] = Field{Name: f.Name, Type: f.Type.WithoutDomains()}
 	}
 	return out
+}
+
+// WithoutDomains returns t with every TIME and UUID in it replaced by STRING.
+func (t Type) WithoutDomains() Type {
+	return t.replaceTypes(func(t Type) Type {
+		t.Domain = NoDomain
+		return t
+	})
 }

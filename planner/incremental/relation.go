@@ -204,12 +204,13 @@ func nameList(cols []logical.Column) string {
 	return join(cols, func(c logical.Column) string { return c.Name })
 }
 
+// typeList and columnList describe TIME and UUID as STRING, as earlier releases do in checkpoints.
 func typeList(cols []logical.Column) string {
-	return join(cols, func(c logical.Column) string { return c.Type.String() })
+	return join(cols, func(c logical.Column) string { return c.Type.WithoutDomains().String() })
 }
 
 func columnList(cols []logical.Column) string {
-	return join(cols, func(c logical.Column) string { return c.Name + " " + c.Type.String() })
+	return join(cols, func(c logical.Column) string { return c.Name + " " + c.Type.WithoutDomains().String() })
 }
 
 func orderText(keys []logical.SortKey) string {

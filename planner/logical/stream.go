@@ -143,13 +143,13 @@ type SessionWindow struct {
 func NewStreamGroups(n *Aggregate, window *TimeWindow) *StreamGroups {
 	var keys, calls, kinds []string
 	for _, a := range n.Aggs {
-		calls, kinds = append(calls, expr.AggString(a.Call)), append(kinds, a.Call.T.String())
+		calls, kinds = append(calls, expr.AggString(a.Call)), append(kinds, a.Call.T.WithoutDomains().String())
 		for _, arg := range a.Call.Args {
 			kinds = append(kinds, arg.Type().String())
 		}
 	}
 	for _, k := range n.Keys {
-		keys, kinds = append(keys, expr.String(k.Expr)), append(kinds, k.Type.String())
+		keys, kinds = append(keys, expr.String(k.Expr)), append(kinds, k.Type.WithoutDomains().String())
 	}
 	what := strings.Join(calls, ", ")
 	if len(keys) > 0 {

@@ -4,6 +4,7 @@ package main
 
 import (
 	"bufio"
+	_ "embed"
 	"fmt"
 	"os"
 	"slices"
@@ -26,6 +27,11 @@ const procTimeNote = "\n" +
 	"that reads the row. You can use it in any expression, including a time window such as " +
 	"`tumble(proc_time(), 1m)`.\n"
 
+// appendix is printed after the tables of functions.
+//
+//go:embed appendix.md
+var appendix string
+
 func main() {
 	w := bufio.NewWriter(os.Stdout)
 	fmt.Fprint(w, introduction)
@@ -42,6 +48,7 @@ func main() {
 			fmt.Fprint(w, procTimeNote)
 		}
 	}
+	fmt.Fprint(w, "\n", appendix)
 	if err := w.Flush(); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
