@@ -47,7 +47,9 @@ func (c *cursor) typeText() string {
 	default:
 		c.failExpecting(expectedConstruct, "expected a type, found %s", describe(t))
 	}
-	text = c.longTypeName(text)
+	if text = c.longTypeName(text); text == "ROW" && c.isOp("(") {
+		text = "STRUCT"
+	}
 	switch {
 	case c.isOp("(") && text != "STRUCT":
 		c.next()
@@ -56,6 +58,9 @@ func (c *cursor) typeText() string {
 			args = append(args, c.typeArg())
 		}
 		c.expectOp(")", "after the parameters of "+text)
+		if text == "TIMESTAMP" { // the precision comes before WITH TIME ZONE
+			text = c.longTypeName(text)
+		}
 		text += "(" + strings.Join(args, ",") + ")"
 	case text == "LIST":
 		c.expectOp("<", "after LIST")
@@ -104,14 +109,17 @@ func (c *cursor) longTypeName(first string) string {
 		return "DOUBLE"
 	case first == "CHARACTER" && c.acceptWord("VARYING"), first == "CHAR" && c.acceptWord("VARYING"):
 		return "VARCHAR"
-	case first == "TIMESTAMP" && (c.isWord("WITH") || c.isWord("WITHOUT")) &&
+	case (first == "TIMESTAMP" || first == "TIME") && (c.isWord("WITH") || c.isWord("WITHOUT")) &&
 		strings.EqualFold(c.peek2().Value, "TIME"):
 		zoned := c.isWord("WITH")
 		c.next()
 		c.next()
 		c.expectWord("ZONE", "after TIME")
-		if zoned {
-			return "TIMESTAMPTZ"
+		switch {
+		case zoned:
+			return first + "TZ"
+		case first == "TIME":
+			return first
 		}
 		return "DATETIME"
 	}

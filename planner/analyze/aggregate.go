@@ -259,6 +259,7 @@ func withoutAll(e ast.Expr) ast.Expr {
 
 // newAggCall binds an aggregate call, using the inner binder for its arguments.
 func (b *exprBinder) newAggCall(c *ast.Call, inner *exprBinder) *expr.AggCall {
+	c = b.rewriteCountOfTable(b.withReceiver(c))
 	if len(c.Args) == 1 && !b.scope.hasColumn("all") {
 		bare := *c
 		bare.Args = []ast.Expr{withoutAll(c.Args[0])}
@@ -291,6 +292,7 @@ func (b *exprBinder) newAggCall(c *ast.Call, inner *exprBinder) *expr.AggCall {
 		return nil
 	}
 	b.a.overrideAggregateArguments(c, args)
+	embedJSONText(c.Name.Text, args)
 	call, err := expr.NewAgg(strings.ToLower(c.Name.Text), args, c.Distinct, filter, order)
 	if err != nil {
 		b.reportCallError(c, c.Args, err)

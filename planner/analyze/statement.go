@@ -242,6 +242,9 @@ func (a *Analyzer) sinkOf(at ast.Node, t *boundTable) *logical.Sink {
 		scan.All = true
 	}
 	a.castUntypedNulls(t)
+	if t.target == nil {
+		a.returnRowsAsJSON(t)
+	}
 	if a.usesPostgresNames() {
 		a.showOIDsAsNames(t)
 	}
