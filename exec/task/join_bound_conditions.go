@@ -40,7 +40,9 @@ func (r *execution) boundConditions(st *dag.Stage, at int, s *dag.Scan) (where [
 			}
 			return []connect.Condition{{Index: s.Columns[column].Index, Op: op, Value: b}}, first
 		case *dag.Join:
-			return r.joinChainConditions(a, s), nil
+			where = r.joinChainConditions(a, s)
+			r.awaitsKeys[operatorID{st.ID, at}] = len(where) > 0
+			return where, nil
 		default:
 			return nil, nil
 		}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"math"
 	"runtime/debug"
+	"sync"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
@@ -159,6 +160,7 @@ func (l *receiveLeaf) close() error {
 // An asyncLeaf runs a leaf that may block on I/O in a separate goroutine.
 type asyncLeaf struct {
 	inner  leaf
+	start  func() // starts the goroutine if it has not been started
 	ch     chan asyncMessage
 	cancel context.CancelFunc
 	ended  chan struct{}
@@ -173,10 +175,11 @@ type asyncMessage struct {
 // asyncBatches is the number of batches that a reader queues ahead of its task.
 const asyncBatches = 2
 
-func readAsync(ctx context.Context, inner leaf) *asyncLeaf {
+// newAsyncLeaf returns a leaf that reads nothing until start or next is called.
+func newAsyncLeaf(ctx context.Context, inner leaf) *asyncLeaf {
 	ctx, cancel := context.WithCancel(ctx)
 	p := &asyncLeaf{inner: inner, ch: make(chan asyncMessage, asyncBatches), cancel: cancel, ended: make(chan struct{})}
-	go p.run(ctx)
+	p.start = sync.OnceFunc(func() { go p.run(ctx) })
 	return p
 }
 
@@ -239,6 +242,7 @@ func (e *InternalError) Error() string {
 func (e *InternalError) ErrorKind() errkind.Kind { return errkind.Internal }
 
 func (p *asyncLeaf) next(ctx context.Context) (exchange.Message, error) {
+	p.start()
 	if len(p.ch) == 0 {
 		turns.Of(ctx).Release()
 		defer turns.Of(ctx).Resume()
@@ -260,6 +264,7 @@ func (p *asyncLeaf) next(ctx context.Context) (exchange.Message, error) {
 
 func (p *asyncLeaf) close() error {
 	p.cancel()
+	p.start() // a canceled reader ends at once
 	<-p.ended
 	for m := range p.ch {
 		if m.Batch != nil {

@@ -77,6 +77,9 @@ type execution struct {
 	builds map[operatorID]*join.SharedBuild
 	bounds map[operatorID]*connect.Bound    // one bound for each top-k over a scan
 	keys   map[operatorID][]*join.KeyBounds // key bounds for each join whose probe side is a scan
+	// awaitsKeys marks those scans. They do not read ahead while the build side is read, because
+	// its keys may let them skip the first rows too.
+	awaitsKeys map[operatorID]bool
 }
 
 // RunGraph runs a graph to completion. If an error occurs or ctx is canceled, all tasks stop and

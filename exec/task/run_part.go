@@ -81,6 +81,7 @@ func Start(ctx context.Context, g *dag.Graph, part Part, rt *Runtime, stats *Sta
 		rt: rt, part: part, graph: g, widths: widths, env: rt.Env, stats: stats,
 		edges: map[int]*exchange.Edge{}, joints: map[int]*jointTarget{}, builds: map[operatorID]*join.SharedBuild{},
 		bounds: map[operatorID]*connect.Bound{}, keys: map[operatorID][]*join.KeyBounds{},
+		awaitsKeys: map[operatorID]bool{},
 	}
 	if rt.Measure {
 		r.meters = NewReport(g)

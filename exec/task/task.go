@@ -161,8 +161,11 @@ func (r *execution) buildOperator(ctx context.Context, n *opNode, st *dag.Stage,
 	case *dag.Scan:
 		n.queue, n.leaf = r.queues[st.ID][at], replay
 		if replay == nil {
-			n.leaf = readAsync(r.env.Turns.With(ctx),
+			reader := newAsyncLeaf(r.env.Turns.With(ctx),
 				withMeter(&scanLeaf{queue: n.queue, stats: r.stats, count: n.send.count}, n.meter))
+			if n.leaf = reader; !r.awaitsKeys[operatorID{st.ID, at}] {
+				reader.start()
+			}
 		}
 		if s.Filter != nil {
 			n.op = operators.NewFilter(s.Filter.Expr)

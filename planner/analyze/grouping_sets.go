@@ -11,6 +11,48 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
+// separateAliasedKeys gives each grouping key a column of its own. A subquery can return one column
+// under two names, and a grouping set may contain one of the names without the other.
+func (a *Analyzer) separateAliasedKeys(t *boundTable, v *ast.Select) {
+	if v.GroupBy == nil || !slices.ContainsFunc(v.GroupBy.Keys, func(k *ast.GroupingKey) bool { return k.Kind != "" }) {
+		return
+	}
+	names := map[string]bool{}
+	for pending := slices.Clone(v.GroupBy.Keys); len(pending) > 0; {
+		k, e := pending[0], pending[0].Expr
+		pending = append(pending[1:], k.Parts...)
+		if n, ok := e.(*ast.NumberLit); ok && itemAtPosition(v.Items, n) != nil {
+			e = itemAtPosition(v.Items, n).Expr
+		}
+		ast.Walk(e, func(e ast.Expr) bool {
+			switch e := e.(type) {
+			case *ast.Ref:
+				names[strings.ToLower(e.Name.Text)] = true
+			case *ast.Field:
+				names[strings.ToLower(e.Name.Text)] = true
+			}
+			return true
+		})
+	}
+	var copies []logical.Item
+	entries, firstName := slices.Clone(t.scope.entries), map[int]string{}
+	for i, e := range entries {
+		name := strings.ToLower(e.name)
+		if e.poison || !names[name] {
+			continue
+		}
+		if first, seen := firstName[e.col.ID]; !seen {
+			firstName[e.col.ID] = name
+		} else if first != name {
+			entries[i].col = a.newColumn(e.name, e.col.Type)
+			copies = append(copies, logical.Item{Column: entries[i].col, Expr: e.col.Ref()})
+		}
+	}
+	if len(copies) > 0 {
+		t.node, t.scope.entries, t.scope.index = extendNode(t.node, copies), entries, nil
+	}
+}
+
 // repeatForSets repeats each row once per grouping set, with NULL for the keys that are not in the
 // set, so that a single aggregation computes all sets.
 func (a *Analyzer) repeatForSets(t *boundTable, g *selectGroups, keys []logical.Item) []logical.Item {

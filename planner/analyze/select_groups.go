@@ -98,6 +98,7 @@ func (a *Analyzer) aggregatesOf(v *ast.Select) (calls []*ast.Call) {
 // bindGroups adds the aggregation for v to t and replaces t's scope with the names that are visible
 // after grouping.
 func (a *Analyzer) bindGroups(t *boundTable, v *ast.Select) bool {
+	a.separateAliasedKeys(t, v)
 	g := &selectGroups{input: t.scope, calls: map[*ast.Call]logical.Column{}, constants: map[ast.Expr]int{}}
 	var ok bool
 	if g.sets, ok = a.bindSelectKeys(t, v, g); !ok {
