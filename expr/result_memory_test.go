@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rainsql/rainsql/expr/functions"
 	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/vec"
 )
@@ -31,7 +30,7 @@ func TestPrintedSize(t *testing.T) {
 			t.Fatalf("%s: %v", src, err)
 		}
 		for row := range a.Len() {
-			size, long := functions.PrintedSize(a, row), text.AppendJSON(nil, a, row)
+			size, long := vec.PrintedSize(a, row), text.AppendJSON(nil, a, row)
 			if len(long) > size || len(long) > 8<<10 && size > 2*len(long)+100 && !strings.Contains(src, "range") {
 				t.Errorf("%s in row %d: %d bytes, and %d are asked for", src, row, len(long), size)
 			}

@@ -35,7 +35,7 @@ var sqlNames = map[int64]string{
 	114: "json", 700: "real", 701: "double precision",
 	1042: "character", 1043: "character varying", 1082: "date", 1083: "time without time zone",
 	1114: "timestamp without time zone",
-	1184: "timestamp with time zone", 1186: "interval", 1266: "time with time zone", 1700: "numeric",
+	1184: "timestamp with time zone", 1186: "interval", 1266: "time with time zone", 1700: "numeric", 2950: "uuid",
 }
 
 // typeNames maps type OIDs to their names in pg_type.

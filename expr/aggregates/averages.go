@@ -18,7 +18,9 @@ func averageEntries() []*Function {
 			"FLOAT -> FLOAT").withGroupState(floatAverageStates, newAvg),
 		numericAggregate[float64]{
 			numbers: 3, merge: addNumbers[float64],
-			ofRow:  func(x, weight float64) numericState[float64] { return numericState[float64]{1, x * weight, weight} },
+			ofRow: func(x, weight float64) numericState[float64] {
+				return numericState[float64]{1, x * weight, weight}
+			},
 			result: func(s numericState[float64]) (float64, bool) { return s[1] / s[2], true },
 		}.configure(agg("weighted_avg", "average of the first argument, weighted by the second",
 			"weighted_avg(x, x - 1)", "2.6666666666666665", "FLOAT, FLOAT -> FLOAT").withAliases("wavg"), types.FLOAT),

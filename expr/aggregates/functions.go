@@ -107,7 +107,8 @@ func Functions() []*Function {
 		agg("list", "collects all values, including NULLs, into a list", "list(x)", "[1,2,3]", "T -> LIST<T>").
 			withAliases("array_agg").withCollectedRows(collectList),
 		agg("string_agg", "concatenates values as strings with a separator (a comma by default)",
-			"string_agg(x::STRING, '-')", "1-2-3", "STRING -> STRING", "STRING, STRING -> STRING", "BYTES, BYTES -> BYTES").
+			"string_agg(x::STRING, '-')", "1-2-3", "STRING -> STRING", "STRING, STRING -> STRING",
+			"BYTES, BYTES -> BYTES").
 			withAliases("listagg", "group_concat").withCollectedRows(collectText),
 		agg("median", "median: the middle value, or the average of the two middle values", "median(x)", "2.0",
 			"FLOAT -> FLOAT", "TIMESTAMP -> TIMESTAMP", "INTERVAL -> INTERVAL").withUnorderedValues(newQuantiles),

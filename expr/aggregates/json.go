@@ -26,23 +26,27 @@ func jsonEntries() []*Function {
 
 // A jsonWriter builds a column with one JSON array or object for each group.
 type jsonWriter struct {
-	mem       memory.Allocator
-	out       *vec.ViewBuilder
-	doc, key  []byte
-	requested int // the bytes of doc for which memory has been requested
+	mem      memory.Allocator
+	out      *vec.ViewBuilder
+	doc, key []byte
 }
 
 func newJSONWriter(c *groupedRows) *jsonWriter {
 	return &jsonWriter{mem: c.mem, out: vec.NewViewBuilder(c.mem, types.JSON.Arrow(), c.groups())}
 }
 
-// startItem starts an array element if keys is nil, and otherwise an object member.
-func (w *jsonWriter) startItem(keys arrow.Array, row int32) error {
-	if len(w.doc) > w.requested {
-		if err := vec.RequestText(w.mem, 2*len(w.doc)); err != nil {
+// startItem starts an array element if keys is nil, and otherwise an object member. It requests the
+// memory for the key and for a value of the given size.
+func (w *jsonWriter) startItem(keys arrow.Array, row int32, size int) error {
+	if size += len(w.doc) + len(",:}"); keys != nil {
+		size += vec.PrintedSize(keys, int(row))
+	}
+	if size > cap(w.doc) {
+		size += len(w.doc) // leave room to grow
+		if err := vec.RequestText(w.mem, size); err != nil {
 			return err
 		}
-		w.requested = 2 * len(w.doc)
+		w.doc = append(make([]byte, 0, size), w.doc...)
 	}
 	w.doc = append(w.doc, ',')
 	if keys == nil {
@@ -78,7 +82,7 @@ func collectJSON(call *Call) (resultFunc, error) {
 		defer w.out.Release()
 		for g := range c.groups() {
 			for _, row := range c.rows(g) {
-				if err := w.startItem(keys, row); err != nil {
+				if err := w.startItem(keys, row, vec.PrintedSize(values, int(row))); err != nil {
 					return nil, err
 				}
 				w.doc = text.AppendJSON(w.doc, values, int(row))
@@ -97,7 +101,7 @@ func newHistogram(call *Call, mem memory.Allocator) (Accumulator, error) {
 		defer w.out.Release()
 		for g := range c.groups() {
 			for _, run := range v.runs(c, c.rows(g), compare, valid) {
-				if err := w.startItem(c.cols[0], run.row); err != nil {
+				if err := w.startItem(c.cols[0], run.row, len("9223372036854775807")); err != nil {
 					return nil, err
 				}
 				w.doc = text.AppendInt(w.doc, run.times)

@@ -47,7 +47,8 @@ func (a numericAggregate[T]) accumulator(c *Call, t types.Type, mem memory.Alloc
 			return err
 		}
 		last := args[len(args)-1]
-		x, y, xValid, yValid := vec.Values[T](args[0]), vec.Values[T](last), vec.ValidityOf(args[0]), vec.ValidityOf(last)
+		x, y := vec.Values[T](args[0]), vec.Values[T](last)
+		xValid, yValid := vec.ValidityOf(args[0]), vec.ValidityOf(last)
 		for i, g := range groups {
 			if xValid.Valid(i) && yValid.Valid(i) {
 				a.add(&s[g], a.ofRow(x[i], y[i]))

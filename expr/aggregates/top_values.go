@@ -51,7 +51,8 @@ func collectTop(key, sign int) func(*Call) (resultFunc, error) {
 					nulls.Set(g)
 				} else {
 					n := limits[rows[0]]
-					if n < 1 || slices.ContainsFunc(rows, func(r int32) bool { return hasLimit.Null(int(r)) || limits[r] != n }) {
+					differs := func(r int32) bool { return hasLimit.Null(int(r)) || limits[r] != n }
+					if n < 1 || slices.ContainsFunc(rows, differs) {
 						return nil, fmt.Errorf("%s: n must be a positive constant", call.Fn)
 					}
 					slices.SortStableFunc(rows, better)

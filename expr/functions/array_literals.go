@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// isArrayLiteral reports whether s may be a PostgreSQL array such as {1,2}, and is not a JSON object
-// with members.
+// isArrayLiteral reports whether s may be a PostgreSQL array such as {1,2}, and is not a JSON
+// object with members.
 func isArrayLiteral(s []byte) bool {
 	if !bytes.HasPrefix(s, []byte("{")) {
 		return false
@@ -29,8 +29,8 @@ func hasArrayLiteral(texts arrow.Array) bool {
 	return false
 }
 
-// arrayLiteralsAsJSON converts each PostgreSQL array to a JSON array of strings, and keeps all other
-// strings.
+// arrayLiteralsAsJSON converts each PostgreSQL array to a JSON array of strings, and keeps all
+// other strings.
 func arrayLiteralsAsJSON(c *kernelCall) (arrow.Array, error) {
 	const bytesPerByte = 16 // for the parsed elements and the result
 	texts := bytesIn(c.args[0])

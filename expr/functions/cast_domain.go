@@ -51,7 +51,8 @@ func canonicalKernel(to types.Type, try bool) kernel {
 	return parsingKernel(to, uuidOut, try, text.ParseUUID)
 }
 
-// printedOut returns the writer of a string column whose values are formatted by the given function.
+// printedOut returns the writer of a string column whose values are formatted by the given
+// function.
 func printedOut[T any](c *kernelCall, print func([]byte, T) []byte) rowSink[T] {
 	out := bytesOut(c)
 	var buf []byte

@@ -39,7 +39,8 @@ var datePartDescriptions = [...]string{
 func dateFunctions() []*Entry {
 	parts := newEntry("date_part",
 		"extracts a field, such as year, from a date, timestamp or interval; also written extract(year FROM d); "+
-			"epoch and julian are returned as FLOAT", "date_part('year', DATE '2026-01-31')", "2026").alias("extract", "datepart").
+			"epoch and julian are returned as FLOAT", "date_part('year', DATE '2026-01-31')", "2026").
+		alias("extract", "datepart").
 		addFailingOverload("STRING, TIMESTAMP -> INT", withJulian(partKernel(stampIn, inZone(partsOf), epochOf))).
 		setResultType(partType).setArgumentCheck(checkPart).
 		addFailingOverload("STRING, INTERVAL -> INT",

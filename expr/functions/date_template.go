@@ -74,7 +74,8 @@ func intervalFields(v Vector) func(i int) dateFields {
 	return func(i int) dateFields {
 		months := int(x(i).Months)
 		return dateFields{
-			year: months / 12, month: months % 12, day: int(x(i).Days), clock: x(i).Nanoseconds / 1000, isInterval: true,
+			year: months / 12, month: months % 12, day: int(x(i).Days), clock: x(i).Nanoseconds / 1000,
+			isInterval: true,
 		}
 	}
 }
@@ -136,7 +137,8 @@ func (f dateFields) append(dst []byte, p dateTemplatePart) ([]byte, error) {
 	return dst, nil
 }
 
-// lastDigits returns the value and width of a year pattern such as YY. Four letters select all digits.
+// lastDigits returns the value and width of a year pattern such as YY. Four letters select all
+// digits.
 func lastDigits(year int, pattern string) (n, width int, ok bool) {
 	if len(pattern) < 4 {
 		year %= int(math.Pow10(len(pattern)))

@@ -10,7 +10,9 @@ func justifyFunctions() []*Entry {
 	entry := func(name, description, example, result string, hours, days bool) *Entry {
 		return newEntry(name, description, name+"(INTERVAL '"+example+"')", result).
 			addFailingOverload("INTERVAL -> INTERVAL", tryUnaryKernel(intervalIn, intervalOut,
-				func(v arrow.MonthDayNanoInterval) (arrow.MonthDayNanoInterval, error) { return justify(v, hours, days) }))
+				func(v arrow.MonthDayNanoInterval) (arrow.MonthDayNanoInterval, error) {
+					return justify(v, hours, days)
+				}))
 	}
 	return []*Entry{
 		entry("justify_hours", "converts each 24 hours of an interval to a day", "50 hours", "2 days 02:00:00",

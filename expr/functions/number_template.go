@@ -21,7 +21,8 @@ var numberPatterns = []string{
 	"9", "0", ".", ",", "D", "EEEE", "FM", "G", "L", "MI", "PL", "PR", "RN", "SG", "S", "TH", "V",
 }
 
-// A numberTemplate is a parsed template for numbers. The locale is always that of the United States.
+// A numberTemplate is a parsed template for numbers. The locale is always that of the United
+// States.
 type numberTemplate struct {
 	parts        []templatePart
 	has          map[string]bool

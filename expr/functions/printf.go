@@ -216,7 +216,8 @@ func printfKernel(c *kernelCall) (arrow.Array, error) {
 	})
 }
 
-// formatKernel implements format for a pattern that is not a literal. The binder expands the others.
+// formatKernel implements format for a pattern that is not a literal. The binder expands the
+// others.
 func formatKernel(c *kernelCall) (arrow.Array, error) {
 	patterns, valid, args := textIn(c.args[0]), vec.ValidityOf(c.args[0].Arr), newFormattedArguments(c)
 	null := func(i int) bool { return valid.Null(i & c.args[0].Mask()) }

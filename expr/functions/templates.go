@@ -33,9 +33,9 @@ type templatePart struct {
 	quoted  bool
 }
 
-// splitTemplate splits a template into the given patterns and literal text. A pattern must be listed
-// before any pattern that is a prefix of it. It can be written in uppercase, lowercase or, if it is
-// a name, capitalized.
+// splitTemplate splits a template into the given patterns and literal text. A pattern must be
+// listed before any pattern that is a prefix of it. It can be written in uppercase, lowercase or,
+// if it is a name, capitalized.
 func splitTemplate(template string, patterns []string) (parts []templatePart) {
 	for template != "" {
 		if template[0] == '"' {

@@ -38,8 +38,8 @@ func (b *exprBinder) compareInDomain(fn string, args []expr.Expr) {
 		case b.a.env.dialect == postgresDialect || createsDomain(args[at]):
 			args[i] = &expr.Literal{Value: string(canonical), T: t}
 		default:
-			b.a.warn(fmt.Sprintf("'%s' is compared with a %s column as a string; to compare the values, write %[2]s '%[1]s'",
-				written, t))
+			b.a.warn(fmt.Sprintf("'%s' is compared with a %s column as a string; to compare the values, "+
+				"write %[2]s '%[1]s'", written, t))
 		}
 	}
 }

@@ -60,7 +60,8 @@ func (b *exprBinder) bindReduce(c *ast.Call, l *ast.Lambda) expr.Expr {
 		return nil
 	}
 	// The result so far has the type of the elements, which must be wide enough for the body.
-	if wider, ok := types.CommonType(elem, body.Type()); ok && !wider.Equal(elem) && len(b.lambdas) < maxRebindingDepth {
+	wider, ok := types.CommonType(elem, body.Type())
+	if ok && !wider.Equal(elem) && len(b.lambdas) < maxRebindingDepth {
 		if elem = wider; elem.Kind == types.Decimal {
 			elem = types.DecimalOf(types.MaxPrecision, elem.Scale)
 		}

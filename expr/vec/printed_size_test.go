@@ -1,4 +1,4 @@
-package functions
+package vec
 
 import (
 	"encoding/json"
