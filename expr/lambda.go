@@ -82,7 +82,8 @@ func NewLambda(fn string, list Expr, names []string, body Expr) (Expr, error) {
 	if f.Name == "list_reduce" {
 		l.T = elem
 		if l.Body, err = NewCast(body, elem, false); err != nil {
-			return nil, fmt.Errorf("the lambda of list_reduce must return the type of the elements: %w", err)
+			return nil, fmt.Errorf("the lambda of list_reduce returns %s for elements of type %s: cast its result "+
+				"to the type of the elements", body.Type(), elem)
 		}
 	}
 	if f.Name == "list_filter" {

@@ -127,7 +127,7 @@ func clock[T arrow.Time32 | arrow.Time64](dt arrow.DataType, perSecond int64) Le
 		}
 		return text
 	}
-	return leaf(dt, types.STRING, gen, want, add[T])
+	return leaf(dt, types.TIME, gen, want, add[T])
 }
 
 // timestamps returns a Leaf for timestamps whose unit is the given number of nanoseconds.

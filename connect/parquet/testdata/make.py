@@ -42,8 +42,8 @@ scalars = [
     ("raw", pa.binary(), "BYTES", [(b"plain", "plain"), (b"\x00\xff", "\\x00\\xFF")]),
     ("fsb", pa.binary(3), "BYTES", [(b"abc", "abc"), (b"xyz", "xyz")]),
     ("d", pa.date32(), "DATE", [(dt.date(1969, 12, 31), "1969-12-31"), (dt.date(2026, 2, 28), "2026-02-28")]),
-    ("t32", pa.time32("ms"), "STRING", [(dt.time(1, 2, 3, 4000), "01:02:03.004"), (dt.time(0), "00:00:00")]),
-    ("t64", pa.time64("us"), "STRING", [(dt.time(23, 59, 59, 999999), "23:59:59.999999"), (dt.time(12), "12:00:00")]),
+    ("t32", pa.time32("ms"), "TIME", [(dt.time(1, 2, 3, 4000), "01:02:03.004"), (dt.time(0), "00:00:00")]),
+    ("t64", pa.time64("us"), "TIME", [(dt.time(23, 59, 59, 999999), "23:59:59.999999"), (dt.time(12), "12:00:00")]),
     ("tms", pa.timestamp("ms"), "DATETIME", [(dt.datetime(1969, 12, 31, 23, 59, 59, 1000), "1969-12-31T23:59:59.001"), (dt.datetime(2026, 1, 1), "2026-01-01T00:00:00")]),
     ("tus", pa.timestamp("us", "UTC"), "TIMESTAMP", [(dt.datetime(2026, 1, 2, 3, 4, 5, 6, dt.timezone.utc), "2026-01-02T03:04:05.000006Z"), (dt.datetime(1, 1, 1, tzinfo=dt.timezone.utc), "0001-01-01T00:00:00Z")]),
     ("tns", pa.timestamp("ns"), "DATETIME", [(-1, "1969-12-31T23:59:59.999999"), (1_001, "1970-01-01T00:00:00.000001")]),
@@ -117,8 +117,8 @@ duckdb.sql(f"""COPY (
     (-1, -0.01, INTERVAL '0 seconds', '00000000-0000-0000-0000-000000000000', '-0.0'::DOUBLE, [], {{'a': NULL, 'b': []}}, TIME '00:00:00', 0))
   AS t(i, d, iv, u, f, l, s, t, big)) TO '{here}/duckdb.parquet'""")
 want_parquet["duckdb.parquet"] = {
-    "columns": [["i", "INT8"], ["d", "DECIMAL(5,2)"], ["iv", "INTERVAL"], ["u", "STRING"], ["f", "FLOAT"],
-                ["l", "LIST<INT32>"], ["s", "STRUCT<a STRING, b LIST<BOOL>>"], ["t", "STRING"], ["big", "FLOAT"]],
+    "columns": [["i", "INT8"], ["d", "DECIMAL(5,2)"], ["iv", "INTERVAL"], ["u", "UUID"], ["f", "FLOAT"],
+                ["l", "LIST<INT32>"], ["s", "STRUCT<a STRING, b LIST<BOOL>>"], ["t", "TIME"], ["big", "FLOAT"]],
     "rows": [
         ["1", "1.50", "1 month 2 days 00:00:03", "f47ac10b-58cc-4372-a567-0e02b2c3d479", "nan", "[1,null]", '{"a":"x","b":[true]}', "10:11:12.5", "3.402823669209385e+38"],
         [NULL] * 9,
