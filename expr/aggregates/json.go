@@ -1,6 +1,7 @@
 package aggregates
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -43,7 +44,7 @@ func (w *jsonWriter) startItem(keys arrow.Array, row int32, size int) error {
 	}
 	if size > cap(w.doc) {
 		size += len(w.doc) // leave room to grow
-		if err := vec.RequestText(w.mem, size); err != nil {
+		if err := cmp.Or(vec.RequestText(w.mem, size), vec.RequestMemory(w.mem, int64(size))); err != nil {
 			return err
 		}
 		w.doc = append(make([]byte, 0, size), w.doc...)
