@@ -22,6 +22,8 @@ var (
 	Language string
 	//go:embed SQL.md
 	SQL string
+	//go:embed TABLES.md
+	Tables string
 	//go:embed PROMPT.md
 	Prompt string
 	//go:embed STREAMS.md

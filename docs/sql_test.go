@@ -121,3 +121,14 @@ func runExample(t *testing.T, example string) (string, error) {
 	cfg.Store = sdfs.Config{Dir: ".sdfs"}
 	return enginetest.Run(t, cfg, params, "query.rql", example)
 }
+
+func TestTables(t *testing.T) {
+	page, err := readDocument("TABLES.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(t.TempDir())
+	if examples(t, "TABLES.md", page) == 0 {
+		t.Error("the page has no examples")
+	}
+}

@@ -20,7 +20,7 @@ func (someTables) UserTables(bool) ([]UserTable, error) {
 func TestTablesAndViews(t *testing.T) {
 	tables, _ := someTables{}.UserTables(false)
 	numberTables(tables)
-	s := &session{otherClient, tables}
+	s := &session{Client: otherClient, tables: tables}
 	for _, tc := range []struct {
 		catalog, column string
 		want            []any

@@ -9,6 +9,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
+	"github.com/rainsql/rainsql/parser/format"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
@@ -74,7 +75,30 @@ func (a *Analyzer) itemName(it *ast.Item) string {
 	if a.usesPostgresNames() {
 		return cmp.Or(postgresItemName(it.Expr), "?column?")
 	}
-	return a.nodeText(it.Expr)
+	return a.nodeText(ast.Rewrite(it.Expr, withStableName))
+}
+
+// withStableName rewrites the expressions whose syntax trees have changed since release 993fb5a, so
+// that the column names derived from them stay the same.
+func withStableName(e ast.Expr) ast.Expr {
+	switch e := e.(type) {
+	case *ast.Binary:
+		word, negated := strings.CutPrefix(e.Op, "NOT ")
+		if e.Escape == nil || !strings.HasSuffix(word, "LIKE") {
+			break
+		}
+		call := &ast.Call{Name: ast.Name{Text: strings.ToLower(word)}, Args: []ast.Expr{e.X, e.Y, e.Escape}}
+		if negated {
+			return &ast.Unary{Op: "NOT", X: call}
+		}
+		return call
+	case *ast.Call:
+		if strings.EqualFold(e.Name.Text, "mode") && len(e.Args) == 1 && len(e.OrderBy) == 1 &&
+			e.OrderBy[0].Dir != "DESC" && format.Expr(e.OrderBy[0].Expr) == format.Expr(e.Args[0]) {
+			e.OrderBy = nil
+		}
+	}
+	return e
 }
 
 // fieldsAsScope returns a scope that presents the fields of a struct column as the columns of a
