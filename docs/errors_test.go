@@ -24,6 +24,7 @@ type source struct {
 // notShown lists the error kinds and messages that never reach a user, because other layers convert
 // them.
 var notShown = []string{
+	"sqldriver.ErrNotUndone",
 	"flat.ErrDamaged", "thrift.ErrShort", "encoding.ErrCode", "encoding.ErrEnd", // these are reported as "is damaged"
 	"encoding.ErrLevel",                                                   // this is also reported as "is damaged"
 	"namespace.ErrEntry", "namespace.ErrLeaseEnded", "namespace.ErrStale", // internal to the store's log

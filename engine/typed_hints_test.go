@@ -35,8 +35,7 @@ var untyped = []string{
 	"remove the option, or follow a file on disk or in the file store", "use AS to make the names unique",
 	"use DROP TABLE or DROP VIEW", "write DROP MATERIALIZED VIEW v",
 	"use DROP MATERIALIZED VIEW, and then CREATE MATERIALIZED VIEW",
-	"add FOLLOW after each source whose changes should update the view, " +
-		"or use CREATE TABLE … AS to store the current result",
+	"drop the view and create it again",
 	"add a file name such as totals.parquet, or write its changes with EMIT CHANGES", "write to a file in the store",
 	"put the password in ~/.netrc or, on a cluster, in the servers' --secrets file",
 }

@@ -184,7 +184,7 @@ func notAStatement(c *cursor) *Diagnostic {
 	case "DECLARE":
 		return diagAt(t.Pos, after(t), "RQL does not support DECLARE", useParam)
 	}
-	hint := "a statement starts with FROM, SELECT, LET, CREATE, DROP, EXPLAIN, DESCRIBE, SUMMARIZE, SHOW or SET"
+	hint := "a statement starts with a keyword such as FROM, SELECT, LET, CREATE, INSERT, UPDATE or SET"
 	known := []string{
 		"FROM", "LET", "CREATE", "DROP", "EXPLAIN", "DESCRIBE", "SUMMARIZE", "SHOW", "SET", "TRANSFORM", "SELECT",
 		"PAUSE", "RESUME", "INSERT", "UPDATE", "DELETE", "MERGE", "TRUNCATE", "ALTER",

@@ -47,7 +47,7 @@ func TestTablesAndViews(t *testing.T) {
 // pg_class lists each catalog table under the correct schema.
 func TestSchemasOfCatalogs(t *testing.T) {
 	got := map[any]any{}
-	for _, r := range classRows(&session{otherClient, nil}) {
+	for _, r := range classRows(&session{Client: otherClient, tables: nil}) {
 		got[r["relname"]] = r["relnamespace"]
 	}
 	if got["pg_class"] != catalogOID || got["columns"] != informationOID {
@@ -57,7 +57,7 @@ func TestSchemasOfCatalogs(t *testing.T) {
 
 // information_schema numbers columns from 1.
 func TestPositionsOfColumns(t *testing.T) {
-	r := (&session{otherClient, nil}).newColumnRow("public", "t", 0, types.Field{Name: "n", Type: types.INT})
+	r := (&session{Client: otherClient, tables: nil}).newColumnRow("public", "t", 0, types.Field{Name: "n", Type: types.INT})
 	if r["ordinal_position"] != 1 || r["dtd_identifier"] != "1" {
 		t.Error(r)
 	}

@@ -5,6 +5,7 @@ import "testing"
 // noTables is a Source without user tables.
 type noTables struct{}
 
+func (noTables) Schemas() ([]string, error)           { return nil, nil }
 func (noTables) Client() *Client                      { return nil }
 func (noTables) UserTables(bool) ([]UserTable, error) { return nil, nil }
 

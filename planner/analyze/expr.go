@@ -212,7 +212,7 @@ func (b *exprBinder) bindColumn(n ast.Node, table string, name ast.Name) expr.Ex
 func (b *exprBinder) bindField(e *ast.Field) expr.Expr {
 	t, ok := e.X.(*ast.Ref)
 	if inner, nested := e.X.(*ast.Field); nested { // a schema-qualified column, as in public.orders.id
-		if b.isSchema(inner.X) && b.hasTable(inner.Name.Text) {
+		if b.hasTable(inner.Name.Text) && b.isSchema(inner.X) {
 			return b.bindColumn(e, inner.Name.Text, e.Name)
 		}
 	}

@@ -145,7 +145,7 @@ func TestRefusedStatements(t *testing.T) {
 		"INSERT INTO folder SELECT 1":                                                  "INSERT INTO folder: cannot insert into a table that is a directory of files / end the query with INTO 'folder/NAME.csv'",
 		"INSERT INTO gone SELECT 1":                                                    "gone: table \"gone\" does not exist / CREATE TABLE gone AS SELECT … creates it",
 		"INSERT INTO stored SELECT 'a', 1":                                             "INSERT INTO stored: INSERT expects 4 columns, but the query returns 2",
-		"INSERT INTO stored (k, m) SELECT 'a', 1":                                      `m: column "m" does not exist in the target table`,
+		"INSERT INTO stored (k, m) SELECT 'a', 1":                                      `m: column "m" does not exist in stored / available columns: k, n, at, l`,
 		"INSERT INTO stored (k, at) SELECT 'a', true":                                  `INSERT INTO stored (k, at): column "at": cannot cast BOOL to TIMESTAMP`,
 		"INSERT INTO stored (k, n) SELECT 'a', 1":                                      "",
 		"FROM 't.csv' TRANSFORM n SORT t.n":                                            "t: table or column \"t\" does not exist / table names go out of scope after TRANSFORM, AGGREGATE and set operations",

@@ -1,6 +1,7 @@
 package analyze
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -155,11 +156,20 @@ func (a *Analyzer) bindDropSchema(b *ast.Control) Statement {
 
 // isSchema reports whether e can be the schema in schema.table.column, with or without a database.
 func (b *exprBinder) isSchema(e ast.Expr) bool {
+	var schema *ast.Name
 	if qualified, ok := e.(*ast.Field); ok {
-		e = qualified.X
+		e, schema = qualified.X, &qualified.Name
 	}
-	name, ok := e.(*ast.Ref)
-	return ok && b.isSchemaName(name.Name.Text)
+	first, ok := e.(*ast.Ref)
+	if !ok || !b.isSchemaName(first.Name.Text) {
+		return false
+	}
+	name := schemaText(cmp.Or(schema, &first.Name))
+	if catalogSchemas[name] || name == "pg_temp" {
+		return true
+	}
+	exists, known := b.a.hasSchema(e, name)
+	return exists || !known
 }
 
 // isSchemaName reports whether the first part of a.b.c can be a schema, because it is not the name

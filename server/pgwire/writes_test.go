@@ -48,7 +48,7 @@ func TestWarnings(t *testing.T) {
 	}
 	defer c.Close(t.Context()) //nolint:errcheck // the server is about to stop
 	for _, tt := range []struct{ query, want string }{
-		{"CREATE TABLE t (a int PRIMARY KEY)", "NOT NULL, UNIQUE and PRIMARY KEY are not enforced on table t"},
+		{"CREATE TABLE t (a int REFERENCES other)", "the foreign key from t to other is not enforced"},
 		{"BEGIN; SELECT 1; ROLLBACK", ""},
 		{"BEGIN; INSERT INTO t VALUES (1); SAVEPOINT s; ROLLBACK TO s; COMMIT", ""},
 		{"BEGIN; INSERT INTO t VALUES (1); ROLLBACK", "ROLLBACK cannot undo writes: the changes of 1 statement remain"},
@@ -65,7 +65,7 @@ func TestStatementsOfTools(t *testing.T) {
 	c := connect(t, serve(t), "")
 	for _, tt := range []struct{ query, want string }{
 		{`CREATE SCHEMA IF NOT EXISTS public`, "CREATE SCHEMA"},
-		{`CREATE TABLE "db"."public"."t" (a FLOAT(53), doc jsonb)`, "SELECT 0"},
+		{`CREATE TABLE "db"."public"."t" (a FLOAT(53), doc jsonb)`, "CREATE TABLE"},
 		{`CREATE INDEX i ON t (a DESC)`, "CREATE INDEX"},
 		{`CREATE INDEX ON t (b)`, `42703: column "b" does not exist`},
 		{`INSERT INTO db.public.t VALUES (1, '{"k": 1}')`, "INSERT 0 1"},
