@@ -36,4 +36,7 @@ type TableFile interface {
 	// CanAppend reports whether rows with the given schema should be appended to the file. If not,
 	// the file must be rewritten.
 	CanAppend(schema types.Schema) bool
+	// ConvertedColumn returns the name of a column that would lose information if it were read and
+	// written again, or "".
+	ConvertedColumn() string
 }

@@ -5,8 +5,11 @@ import (
 	"time"
 
 	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/exec/op"
+	"github.com/rainsql/rainsql/exec/spill"
 	"github.com/rainsql/rainsql/expr/types"
 )
 
@@ -26,11 +29,12 @@ type statementResult struct {
 	started  bool         // rows have been sent to the handler
 	timeZone string       // time zone for displaying TIMESTAMPs; "" means UTC
 
-	late  bool // if set, the sink is created with the first rows, since a cluster file's columns may still change
-	holds bool // hold back the first rows in case an inferred type is wrong
-	waits bool // the held rows wait for the end of the statement, regardless of maxHoldTime
-	held  []heldRows
-	since time.Time
+	late    bool // if set, the sink is created with the first rows, since a cluster file's columns may still change
+	holds   bool // hold back the first rows in case an inferred type is wrong
+	waits   bool // the held rows wait for the end of the statement, regardless of maxHoldTime
+	held    []heldRows
+	spilled *spill.File // the waiting rows beyond maxHeldBatches
+	since   time.Time
 }
 
 type heldRows struct {
@@ -66,11 +70,23 @@ func (r *statementResult) Write(cols []arrow.Array, rows int) error {
 			r.held = append(r.held, kept)
 			return nil
 		}
+		if r.waits {
+			return r.spill(cols, rows)
+		}
 		if err := r.flushHeldRows(); err != nil {
 			return err
 		}
 	}
 	return r.write(cols, rows)
+}
+
+func (r *statementResult) spill(cols []arrow.Array, rows int) (err error) {
+	if r.spilled == nil {
+		if r.spilled, err = spill.New(); err != nil {
+			return err
+		}
+	}
+	return r.spilled.Append(memory.DefaultAllocator, spill.BatchTag{}, &op.Batch{Cols: cols, Rows: rows})
 }
 
 func (r *statementResult) write(cols []arrow.Array, rows int) error {
@@ -101,10 +117,25 @@ func (r *statementResult) flushHeldRows() error {
 			return err
 		}
 	}
+	for at := int64(0); r.spilled != nil && at < r.spilled.Size(); {
+		_, b, next, err := r.spilled.Read(memory.DefaultAllocator, at)
+		if err != nil {
+			return err
+		}
+		err = r.write(b.Cols, b.Rows)
+		if b.Release(); err != nil {
+			return err
+		}
+		at = next
+	}
 	return nil
 }
 
 func (r *statementResult) dropHeldRows() {
+	if r.spilled != nil {
+		_ = r.spilled.Close() // the file is unlinked
+		r.spilled = nil
+	}
 	for _, k := range r.held {
 		for _, c := range k.cols {
 			c.Release()

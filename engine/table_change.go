@@ -38,6 +38,7 @@ func (s *Session) runTableChange(ctx context.Context, cat *catalog, q *analyze.Q
 	if err != nil {
 		return cat.explainViolation(ctx, q.Change, err)
 	}
+	s.changedData = true // even if the client does not accept the rows of RETURNING
 	if counter.next != nil {
 		if err := counter.next.Commit(); err != nil && !errors.Is(err, connect.ErrEnough) {
 			return err
@@ -59,7 +60,12 @@ func (s *Session) runTableChange(ctx context.Context, cat *catalog, q *analyze.Q
 func describeChange(c *analyze.TableChange, count int64) string {
 	rows := human.Count(count, "row")
 	switch c.Verb {
+	case "CREATE":
+		return "created table " + c.Table + " with " + rows
 	case "INSERT":
+		if c.Upserts {
+			return "inserted or updated " + rows + " in " + c.Table
+		}
 		return "inserted " + rows + " into " + c.Table
 	case "UPDATE":
 		return "updated " + rows + " in " + c.Table

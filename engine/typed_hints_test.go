@@ -35,7 +35,7 @@ var untyped = []string{
 	"remove the option, or follow a file on disk or in the file store", "use AS to make the names unique",
 	"use DROP TABLE or DROP VIEW", "write DROP MATERIALIZED VIEW v",
 	"use DROP MATERIALIZED VIEW, and then CREATE MATERIALIZED VIEW",
-	"drop the view and create it again",
+	"drop the view and create it again", "to accept that, first run CREATE OR REPLACE TABLE t AS FROM t",
 	"add a file name such as totals.parquet, or write its changes with EMIT CHANGES", "write to a file in the store",
 	"put the password in ~/.netrc or, on a cluster, in the servers' --secrets file",
 }

@@ -126,6 +126,9 @@ func (c *cursor) returning() []*ast.Item {
 func (c *cursor) insert() *ast.Pipeline {
 	v := &ast.Insert{}
 	start := c.next().Pos
+	if replaces := c.acceptKeywords("OR REPLACE"); replaces || c.acceptKeywords("OR IGNORE") {
+		v.OnConflict = &ast.OnConflict{Span: c.span(start), Replaces: replaces}
+	}
 	c.expectWord("INTO", "after INSERT")
 	if t := *c.peek(); t.Type == lex.String || t.Type == lex.Param {
 		v.Path = &ast.Text{}
@@ -138,6 +141,8 @@ func (c *cursor) insert() *ast.Pipeline {
 	}
 	if c.isOp("(") && !c.startsNestedQuery(true) && !c.startsParenthesizedQuery() {
 		v.Columns = c.columnNames()
+	} else {
+		v.ByName = c.acceptKeywords("BY NAME")
 	}
 	v.Span = c.span(start)
 	p := &ast.Pipeline{}
@@ -146,7 +151,7 @@ func (c *cursor) insert() *ast.Pipeline {
 	} else {
 		c.upTo(c.endsRowsUnlessJoined(), func(c *cursor) { p = c.query("after INSERT INTO") })
 	}
-	if c.isWord("ON") {
+	if c.isWord("ON") && v.OnConflict == nil {
 		v.OnConflict = c.onConflict()
 	}
 	v.Returning = c.returning()

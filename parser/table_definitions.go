@@ -65,7 +65,7 @@ func (c *cursor) constraint(ofTable bool) *ast.Constraint {
 	}
 	kinds := []string{ast.PrimaryKey, ast.Unique, ast.Check, ast.ForeignKey}
 	if !ofTable {
-		kinds = []string{ast.PrimaryKey, ast.Unique, ast.Check, ast.NotNull, ast.Nullable, ast.Default, ast.Identity}
+		kinds = []string{ast.PrimaryKey, ast.Unique, ast.Check, ast.NotNull, ast.Nullable, ast.Default, ast.Identity, ast.AlwaysIdentity}
 	}
 	switch i := slices.IndexFunc(kinds, c.acceptKeywords); {
 	case i >= 0:
@@ -73,7 +73,7 @@ func (c *cursor) constraint(ofTable bool) *ast.Constraint {
 	case !ofTable && c.isWord("REFERENCES"):
 		k.Kind = ast.ForeignKey
 	case c.isWord("GENERATED"):
-		c.fail("the only supported kind of generated column is %s", ast.Identity)
+		c.fail("the only supported kind of generated column is an identity column")
 	default:
 		c.fail("expected a constraint, found %s", describe(*c.peek()))
 	}

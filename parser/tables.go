@@ -184,6 +184,9 @@ func (c *cursor) createView() ast.Body {
 		c.acceptKeywords("WITH DATA")
 	}
 	if temp {
+		if s := name.Schema; s != nil && !strings.EqualFold(s.Text, "public") && !strings.EqualFold(s.Text, "pg_temp") {
+			panic(syntaxPanic{At(name, "remove the schema", "a temporary view cannot be created in a schema")})
+		}
 		return &ast.Let{Span: c.span(start), Name: &ast.Name{Span: name.Span, Text: name.Text, Quoted: name.Quoted}, Value: query}
 	}
 	return &ast.CreateView{
@@ -202,7 +205,7 @@ func (c *cursor) copy() *ast.Pipeline {
 		p = c.query("after COPY (")
 		c.expectClose(")", "to end the query", open)
 	case c.copiesFromFile():
-		v := &ast.Insert{Table: c.tableName()}
+		v := &ast.Insert{Table: c.tableName(), IsCopy: true}
 		if c.isOp("(") {
 			v.Columns = c.columnNames()
 		}

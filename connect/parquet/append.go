@@ -29,6 +29,16 @@ const minUnusedLimit = 1 << 20
 // TableDefinition implements connect.TableFile.
 func (s *Source) TableDefinition() string { return s.table }
 
+// ConvertedColumn implements connect.TableFile.
+func (s *Source) ConvertedColumn() string {
+	for _, e := range s.elements {
+		if e.Logical == meta.TimestampNanos || e.Logical == meta.TimeNanos || e.Logical == meta.Map {
+			return e.Name
+		}
+	}
+	return ""
+}
+
 // CanAppend implements connect.TableFile.
 func (s *Source) CanAppend(schema types.Schema) bool {
 	sink, err := newSink(nil, schema, connect.Options{})

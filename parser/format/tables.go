@@ -68,19 +68,23 @@ func (b *builder) constraint(k *ast.Constraint) *doc {
 }
 
 func (b *builder) insert(v *ast.Insert, query *ast.Pipeline) *doc {
-	kids := []*doc{text("INSERT INTO ")}
+	if v.IsCopy {
+		return cat(text("COPY "+tableName(v.Table)+columnNames(v.Columns)+" FROM "), b.source(query.From))
+	}
+	replaces := v.OnConflict != nil && v.OnConflict.Replaces
+	kids := []*doc{text("INSERT " + optional(replaces, "OR REPLACE ") + "INTO ")}
 	if v.Path != nil {
 		kids = append(kids, b.expr(v.Path.Value))
 	} else {
 		kids = append(kids, text(tableName(v.Table)+alias(v.Alias)))
 	}
-	kids = append(kids, text(columnNames(v.Columns)))
+	kids = append(kids, text(columnNames(v.Columns)+optional(v.ByName, " BY NAME")))
 	if v.DefaultValues {
 		kids = append(kids, text(" DEFAULT VALUES"))
 	} else {
 		kids = append(kids, hardBreak(b.toks.at(v.EndPos.Offset)), b.pipeline(query))
 	}
-	if o := v.OnConflict; o != nil {
+	if o := v.OnConflict; o != nil && !replaces {
 		kids = append(kids, hardBreak(o.Pos.Offset), b.onConflict(o))
 	}
 	return cat(append(kids, b.returning(v.Returning))...)

@@ -11,6 +11,7 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/tabledef"
 	"github.com/rainsql/rainsql/parser/ast"
+	"github.com/rainsql/rainsql/planner/logical"
 )
 
 // RenameTable is a bound statement that renames the file of a table or view.
@@ -81,6 +82,7 @@ func (a *Analyzer) bindRenameTable(s *ast.Alter, change *ast.Alteration) Stateme
 func (a *Analyzer) alterTable(at ast.Node, c *changedTable, changes []*ast.Alteration) Statement {
 	a.recordChange(c, "ALTER")
 	t, _ := a.scanTable(c)
+	c.originals = map[int]logical.Column{}
 	for _, change := range changes {
 		before := len(a.diags.List)
 		if t.scope.poison {
@@ -190,13 +192,29 @@ func (a *Analyzer) changeColumnType(c *changedTable, t *boundTable, at int, chan
 	})
 	var value expr.Expr
 	if change.Expr != nil {
+		changed := t.scope // USING sees the values from before the statement
+		t.scope = &scope{entries: slices.Clone(changed.entries)}
+		for i, e := range t.scope.entries {
+			if original, ok := c.originals[e.col.ID]; ok {
+				t.scope.entries[i].col = original
+			}
+		}
 		value = a.bindAssigned(c, t, f, change.Expr, "USING")
+		t.scope = changed
 	} else {
 		value = a.assignedValue(c, f, t.scope.entries[at].col.Ref(), change)
 	}
-	if value != nil && (c.def.Columns[f.Name].Default == nil || a.bindDefault(c, t, f) != nil) {
-		t.scope.entries[at].col = a.compute(t, f.Name, value)
+	if value == nil {
+		return
 	}
+	if c.def.Columns[f.Name].Default != nil {
+		if x := a.bindDefault(c, t, f); x != nil {
+			a.checkDefault(f, x, change)
+		}
+	}
+	converted := a.newColumn(f.Name, value.Type())
+	t.node = extendNode(t.node, []logical.Item{{Column: converted, Expr: value}})
+	c.originals[converted.ID], t.scope.entries[at].col = t.scope.entries[at].col, converted
 }
 
 // bindCreateIndex binds CREATE INDEX. Tables have no indexes, so only a unique index has an effect,

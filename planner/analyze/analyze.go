@@ -202,7 +202,8 @@ type Analyzer struct {
 	hasChangedTables bool
 	definesJob       bool         // the current statement creates a job
 	change           *TableChange // nil unless the current statement changes a table
-	defaultedColumns []int        // see flagDefaults
+	inserted         insertSource
+	defaultedColumns []int // see flagDefaults
 
 	stream        *Stream // nil unless the current statement has FOLLOW
 	streamQueries int     // number of subqueries bound so far that read a stream

@@ -112,7 +112,8 @@ func (a *Analyzer) insertIntoTable(c *changedTable, rows *boundTable, v *ast.Ins
 		switch {
 		case !ok:
 			return unknownTable()
-		case len(o.Set) > 0:
+		case o.Updates():
+			a.change.Upserts = true
 			return a.bindUpsert(c, alias, rows, keys[0], v)
 		}
 		if rows = a.skipConflicts(c, rows, keys); rows.scope.poison {
@@ -155,10 +156,10 @@ func (a *Analyzer) conflictKeys(c *changedTable, o *ast.OnConflict) (keys []tabl
 			slices.ContainsFunc(positions, func(at int) bool { return !slices.Contains(k.Columns, c.schema[at].Name) }))
 	})
 	switch hasTarget := len(positions) > 0 || o.Constraint != nil; {
-	case len(keys) == 0 && (hasTarget || len(o.Set) > 0):
+	case len(keys) == 0 && (hasTarget || o.Updates()):
 		a.errorf(o, "add one with ALTER TABLE … ADD UNIQUE (columns), or use MERGE",
 			"table %s has no PRIMARY KEY or UNIQUE constraint that matches ON CONFLICT", c.name)
-	case len(keys) > 1 && !hasTarget && len(o.Set) > 0:
+	case len(keys) > 1 && !hasTarget && o.Updates():
 		a.errorf(o, "write ON CONFLICT (columns)", "table %s has several keys, so DO UPDATE must specify one", c.name)
 	default:
 		return keys, true
@@ -178,6 +179,33 @@ func (a *Analyzer) skipConflicts(c *changedTable, rows *boundTable, keys []table
 			j.Ordered = true
 		}
 	}
+	if len(keys) < 2 || rows.scope.poison {
+		return a.firstRowOfEachKey(c, rows, keys)
+	}
+	// Keys are checked one after another, so a row can be displaced by a row that a later key then
+	// removes. Rather than lose such a row, the statement fails.
+	candidates := a.share("the rows without conflicts", rows)
+	chosen := a.share("the first row of each key", a.firstRowOfEachKey(c, candidates(), keys))
+	lost, hasKey := candidates(), &expr.Logic{Or: true}
+	for _, key := range keys {
+		a.joinOnKey(c, lost, a.keyValues(c, chosen(), key), key, logical.AntiJoin)
+		isComplete := &expr.Logic{Args: []expr.Expr{expr.Constant(true)}}
+		for _, name := range key.Columns {
+			isComplete.Args = append(isComplete.Args, expr.MustCall("is_not_null", lost.column(name).Ref()))
+		}
+		hasKey.Args = append(hasKey.Args, isComplete)
+	}
+	check := &logical.Assert{
+		Input: &logical.Filter{Input: lost.node, Cond: hasKey}, Cond: not(hasKey), Kind: errkind.DuplicateKey,
+		Message: "the new rows conflict with each other on more than one key; insert them in separate statements",
+	}
+	check.Cols, check.Names = lost.scope.columns()
+	rows = chosen()
+	a.appendCheck(c, rows, check)
+	return rows
+}
+
+func (a *Analyzer) firstRowOfEachKey(c *changedTable, rows *boundTable, keys []tabledef.Key) *boundTable {
 	for _, key := range keys {
 		if rows.scope.poison {
 			break
@@ -204,9 +232,18 @@ func (a *Analyzer) rowNumber(t *boundTable, at ast.Span) expr.Expr {
 // fitTable projects the rows of t to the columns and types of the target table. Columns that the
 // INSERT does not list get their default values.
 func (a *Analyzer) fitTable(t *boundTable, v *ast.Insert, c *changedTable) bool {
-	positions, ok := a.insertedPositions(c, v.Columns)
-	given := t.scope.visible()
+	given, names := t.scope.visible(), v.Columns
 	given, flags := given[:len(given)-len(a.defaultedColumns)], given[len(given)-len(a.defaultedColumns):]
+	if v.ByName {
+		for _, e := range given {
+			names = append(names, quotedName(v.Span, e.name))
+		}
+	}
+	positions, ok := a.insertedPositions(c, names)
+	if len(names) == 0 && !v.IsCopy && a.env.dialect == postgresDialect { // the remaining columns get their defaults
+		positions = positions[:min(len(positions), len(given))]
+	}
+	c.given = positions
 	switch {
 	case !ok:
 		return false

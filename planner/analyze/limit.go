@@ -17,6 +17,9 @@ func (a *Analyzer) bindRowCount(t *boundTable, e ast.Expr, what string, fallback
 	if e == nil || what == "LIMIT" && isWordAll(e) {
 		return fallback, true
 	}
+	if p, ok := e.(*ast.Param); ok && a.Typed.isNull(p.Name) {
+		return fallback, true
+	}
 	if isLiteralText(e) {
 		return a.parseInteger(e, what)
 	}

@@ -115,7 +115,13 @@ func (a *Analyzer) bindUpsert(c *changedTable, alias string, rows *boundTable, k
 		e.table, e.hidden = "excluded", true // an unqualified name refers to the existing row
 		m.source, insert.Values = append(m.source, e), append(insert.Values, columnReference(o.Span, e))
 	}
-	m.actions = []*ast.Action{{Span: o.Span, When: ast.Matched, Cond: o.Where, Verb: "UPDATE", Set: o.Set}, insert}
+	set := o.Set
+	if o.Replaces {
+		for _, at := range c.given {
+			set = append(set, &ast.Assign{Span: o.Span, Name: quotedName(o.Span, c.schema[at].Name), Expr: insert.Values[at]})
+		}
+	}
+	m.actions = []*ast.Action{{Span: o.Span, When: ast.Matched, Cond: o.Where, Verb: "UPDATE", Set: set}, insert}
 	m.returning = v.Returning
 	return a.applyActions(m)
 }

@@ -65,10 +65,14 @@ func (a *Analyzer) schemaOf(n *ast.Name) string {
 	if n.Schema == nil || strings.EqualFold(n.Schema.Text, PublicSchema) {
 		return PublicSchema
 	}
-	if schema, temp := schemaText(n.Schema), a.visibleTempSchema(); schema != "pg_temp" || temp == "" {
+	switch schema, temp := schemaText(n.Schema), a.visibleTempSchema(); {
+	case schema == "pg_temp" && temp != "":
+		return temp
+	case strings.HasPrefix(schema, TempSchemaPrefix) && schema != temp:
+		return "pg_temp" // no such directory exists, so the tables of other sessions are not found
+	default:
 		return schema
 	}
-	return a.visibleTempSchema()
 }
 
 // visibleTempSchema returns the schema of the temporary tables, or "". Views and jobs cannot use

@@ -30,7 +30,7 @@ func (a *Analyzer) bindRefresh(s *ast.Refresh) Statement {
 	switch file, ok := a.existingTable(s.Name); {
 	case !ok:
 	case strings.HasSuffix(file, MaterializedViewExtension):
-		return &Skipped{Notice: "materialized view " + s.Name.Text + " needs no refresh, because its job keeps it up to date"}
+		return &Skipped{Notice: "REFRESH has no effect on " + s.Name.Text + ", which a job updates; see SHOW JOBS"}
 	case !strings.HasSuffix(file, SnapshotViewExtension):
 		a.errorf(s.Name, "", "%q is not a materialized view", s.Name.Text)
 	default:

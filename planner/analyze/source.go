@@ -204,6 +204,9 @@ func (a *Analyzer) bindFiles(s *ast.Source, at ast.Node, p string, o connect.Opt
 	if !a.enableRejects(s, &o) {
 		return unknownTable()
 	}
+	if s.Path != nil && a.inserted.node == ast.Node(s.Path) {
+		o = a.copyOptions(p, o)
+	}
 	key := o.Key
 	if registry.Lookup(p).Files { // other connectors need the key to interpret deletions
 		o.Key = nil

@@ -22,8 +22,9 @@ func (a *Analyzer) bindStatement(body ast.Body) Statement {
 			if into, ok := b.Verbs[n-1].(*ast.Into); ok && into.Table != nil {
 				return a.bindCreateTable(b, into)
 			}
-			if _, ok := b.Verbs[n-1].(*ast.Insert); ok {
+			if v, ok := b.Verbs[n-1].(*ast.Insert); ok {
 				b = a.flagDefaults(b)
+				a.noteInsertSource(b, v)
 				a.Typed.findInserted(b)
 			}
 		}

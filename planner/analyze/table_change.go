@@ -21,12 +21,13 @@ import (
 
 // A TableChange describes how a Query changes a table.
 type TableChange struct {
-	Verb        string // INSERT, UPDATE, DELETE, MERGE, TRUNCATE, ALTER or REFRESH
+	Verb        string // INSERT, UPDATE, DELETE, MERGE, TRUNCATE, CREATE, ALTER or REFRESH
 	Table, Path string
 	Version     uint64 // the version of the file that the plan is based on
 	// Counts is set if the plan's result is the number of changed rows, which is not shown as a
 	// row. Otherwise the plan returns the rows of RETURNING, or has the table as its target.
-	Counts bool
+	Counts  bool
+	Upserts bool // the INSERT may also update rows
 	// KeptRows is the number of existing rows that the plan writes to its target again.
 	KeptRows int64
 }
@@ -38,6 +39,9 @@ type changedTable struct {
 	schema     types.Schema
 	def        tabledef.Definition
 	stored     *Table // nil if the statement creates the table
+
+	given     []int                  // the positions of the columns that INSERT provides
+	originals map[int]logical.Column // for each column that ALTER TABLE has converted, the stored column
 }
 
 // isTableFile reports whether a file can store a table with constraints.
@@ -74,6 +78,12 @@ func (a *Analyzer) openTableFile(at ast.Span, file string) *changedTable {
 	stored, err := a.catalog.Table(a.ctx, file, connect.Options{})
 	if err != nil {
 		a.reportFileError(at, err)
+		return nil
+	}
+	if parquet, ok := stored.Figures.(connect.TableFile); ok && parquet.ConvertedColumn() != "" {
+		a.errorf(at, "to accept that, first run CREATE OR REPLACE TABLE t AS FROM t",
+			"rewriting %s would change column %q: nanoseconds become microseconds, and maps become lists",
+			file, parquet.ConvertedColumn())
 		return nil
 	}
 	return a.newChangedTable(at, file, stored)

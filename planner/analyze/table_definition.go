@@ -37,11 +37,33 @@ func (a *Analyzer) addColumn(c *changedTable, column *ast.TableColumn) bool {
 		written.Text = plain
 	}
 	typ, ok := a.bindType(&written)
+	if typ.Kind == types.String && strings.Contains(written.Text, "CHAR") && strings.Contains(written.Text, "(") {
+		a.warn(fmt.Sprintf("warning: the length of column %q is not enforced", name))
+	}
+	a.rejectConflictingClauses(column, isSerial)
 	c.schema = append(slices.Clip(c.schema), types.Field{Name: name, Type: typ})
 	c.def.Change(name, func(d *tabledef.Column) {
 		d.Identity, d.NotNull, d.AnyScale = isSerial, isSerial, a.isAnyNumeric(column.Type, typ)
 	})
 	return ok
+}
+
+func (a *Analyzer) rejectConflictingClauses(column *ast.TableColumn, hasDefault bool) {
+	nullability := ""
+	for _, k := range column.Constraints {
+		switch k.Kind {
+		case ast.Default, ast.Identity, ast.AlwaysIdentity:
+			if hasDefault {
+				a.errorf(k, "", "column %q has more than one default value", column.Name.Text)
+			}
+			hasDefault = true
+		case ast.Nullable, ast.NotNull:
+			if nullability != "" && nullability != k.Kind {
+				a.errorf(k, "", "column %q cannot be both NULL and NOT NULL", column.Name.Text)
+			}
+			nullability = k.Kind
+		}
+	}
 }
 
 // addConstraint adds a constraint to the table's definition. The column is the one after which the
@@ -64,13 +86,16 @@ func (a *Analyzer) addConstraint(c *changedTable, k *ast.Constraint, column *ast
 		c.def.Change(columns[0], func(d *tabledef.Column) { d.NotNull = true })
 	case ast.Default:
 		a.setDefault(c, c.schema[positions[0]], k.Expr)
-	case ast.Identity:
+	case ast.Identity, ast.AlwaysIdentity:
+		if k.Kind == ast.AlwaysIdentity {
+			a.warn(fmt.Sprintf("warning: column %q accepts explicit values, although it is GENERATED ALWAYS", columns[0]))
+		}
 		if !c.schema[positions[0]].Type.IsInt() {
 			a.errorf(k, "", "an identity column must have an integer type")
 		}
 		c.def.Change(columns[0], func(d *tabledef.Column) { d.Identity, d.NotNull = true, true })
 	case ast.Check:
-		text := a.storedExpr(k.Expr)
+		text := a.storedExpr(ast.Rewrite(k.Expr, c.withoutQualifier))
 		if a.bindCheck(c.placeholderRows(a), text, k.Expr) != nil {
 			c.def.Checks = append(c.def.Checks, tabledef.Check{Name: a.constraintName(c, k, columns, "check"), Expr: text})
 		}
@@ -88,6 +113,18 @@ func (a *Analyzer) addConstraint(c *changedTable, k *ast.Constraint, column *ast
 	case ast.ForeignKey:
 		a.warn("warning: the foreign key from " + c.name + " to " + k.Table.Text + " is not enforced")
 	}
+}
+
+// withoutQualifier rewrites table.column as column, which stays valid if the table is renamed.
+func (c *changedTable) withoutQualifier(e ast.Expr) ast.Expr {
+	if field, ok := e.(*ast.Field); ok {
+		if table, ok := field.X.(*ast.Ref); ok && strings.EqualFold(table.Name.Text, c.name) {
+			if _, isColumn, _ := c.schema.Index(field.Name.Text); isColumn {
+				return &ast.Ref{Span: field.Span, Name: field.Name}
+			}
+		}
+	}
+	return e
 }
 
 // constraintName returns the name of a new constraint. The default is the one that PostgreSQL
@@ -135,10 +172,18 @@ func (a *Analyzer) setDefault(c *changedTable, f types.Field, value ast.Expr) {
 	if x = a.assignedValue(c, f, x, value); x == nil {
 		return
 	}
-	if _, err := expr.Fold(a.ctx, x); err != nil {
-		a.errorf(value, "", "the default of column %q: %s", f.Name, err)
-	}
+	a.checkDefault(f, x, value)
 	c.def.Change(f.Name, func(d *tabledef.Column) { d.Default, d.Identity = &text, false })
+}
+
+// checkDefault reports an error if the default value x is a literal that its column cannot hold.
+func (a *Analyzer) checkDefault(f types.Field, x expr.Expr, at ast.Node) {
+	folded, err := expr.Fold(a.ctx, x)
+	if cast, ok := folded.(*expr.Cast); ok && err == nil { // Fold leaves a cast that fails
+		if _, ok := cast.Arg.(*expr.Literal); ok {
+			a.report(errkind.InvalidText, at, "", "the default of column %q is not a valid %s", f.Name, f.Type)
+		}
+	}
 }
 
 func (a *Analyzer) storedExpr(e ast.Expr) tabledef.Expr {
@@ -236,7 +281,7 @@ func (a *Analyzer) assignedValue(c *changedTable, f types.Field, x expr.Expr, at
 	if from.Equal(to) {
 		return x
 	}
-	cast, err := expr.NewAssignment(x, to)
+	cast, err := expr.NewAssignment(a.beforeCast(x, to), to)
 	if err != nil {
 		a.errorf(at, "", "column %q: %s", f.Name, err)
 		return nil
@@ -265,6 +310,11 @@ func (a *Analyzer) parseStoredExpr(text string) (tree ast.Expr, src string) {
 func (a *Analyzer) renameInCheck(c *changedTable, text string, column int, to string) (renamed string, refers bool) {
 	tree, _ := a.parseStoredExpr(text)
 	ast.Walk(tree, func(e ast.Expr) bool {
+		if lambda, ok := e.(*ast.Lambda); ok { // a parameter hides the column of the same name
+			return !slices.ContainsFunc(lambda.Params, func(p ast.Name) bool {
+				return strings.EqualFold(p.Text, c.schema[column].Name)
+			})
+		}
 		if r, ok := e.(*ast.Ref); ok {
 			if at, found, _ := c.schema.Index(r.Name.Text); found && at == column {
 				r.Name.Text, refers = to, true

@@ -60,6 +60,9 @@ func (a *Analyzer) bindCreateTable(p *ast.Pipeline, into *ast.Into) Statement {
 	c := &changedTable{at: s.Name.Span, name: s.Name.Text, file: a.existingSpelling(schema, s.Name, ".parquet")}
 	write := &ast.Into{Span: into.Span, Sink: fileSink(into.Span, c.file, mode)}
 	if s.Columns == nil {
+		if strings.HasPrefix(schema, TempSchemaPrefix) { // the usual notice would name the file
+			a.change = &TableChange{Verb: "CREATE", Table: c.name, Path: c.file}
+		}
 		query, last := *p, len(p.Verbs)-1
 		query.Verbs = append(p.Verbs[:last:last], write)
 		return a.bindQueryStatement(&query)
@@ -75,6 +78,7 @@ func (a *Analyzer) bindCreateTable(p *ast.Pipeline, into *ast.Into) Statement {
 		t.target.Options.TableDefinition = ""
 		a.warn("warning: table " + c.name + " has no constraints or defaults, because some servers are too old for them")
 	}
+	a.change = &TableChange{Verb: "CREATE", Table: c.name, Path: c.file}
 	return a.queryOf(p, t)
 }
 
@@ -141,6 +145,8 @@ func (a *Analyzer) existingSpelling(schema string, n *ast.Name, extension string
 		if IsMaterializedViewFile(p) {
 			a.report(errkind.AlreadyExists, n, "use DROP MATERIALIZED VIEW first, or choose another name",
 				"%q already exists as a materialized view", n.Text)
+		} else if isViewFile(p) && extension == ".parquet" {
+			a.warn("warning: a view is also named " + n.Text + ", so the name is ambiguous until you drop one of them")
 		}
 	}
 	if n.Quoted {

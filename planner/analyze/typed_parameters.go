@@ -41,6 +41,10 @@ func (p *TypedParameters) bind(name string) expr.Expr {
 	return nil
 }
 
+func (p *TypedParameters) isNull(name string) bool {
+	return p != nil && p.Values[name] != nil && p.Values[name].Value == nil
+}
+
 // ask records t as the expected type of e if e is a parameter. It affects only unknown parameters
 // and must be called before e is bound.
 func (p *TypedParameters) ask(e ast.Expr, t types.Type) {

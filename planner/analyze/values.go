@@ -1,6 +1,7 @@
 package analyze
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -42,7 +43,15 @@ func (a *Analyzer) bindValues(t *boundTable, v *ast.Values) {
 			row, unpacked = unpacked[0], unpacked[1:]
 		}
 		for i := range row {
-			row[i] = mustCast(row[i], common[i])
+			if target, ok := a.inserted.targetType(v, i); ok && target.Equal(common[i]) {
+				row[i] = a.assignedValue(&changedTable{}, a.inserted.columns[i], row[i], written[i])
+			} else {
+				row[i] = mustCast(row[i], common[i])
+			}
+		}
+		if slices.Contains(row, nil) {
+			t.scope = &scope{poison: true}
+			return
 		}
 		if count > maxRowsAsExprs {
 			if values := a.constantValues(row); values != nil {
@@ -85,6 +94,7 @@ func (b *exprBinder) bindValueTypes(v *ast.Values) (unpacked [][]expr.Expr, comm
 	ok = true
 	var mismatch func() // reports the first type mismatch in the leftmost invalid column
 	mismatchColumn := len(v.Rows[0])
+	usesTarget := make([]bool, len(v.Rows[0])) // the column has the type of the column that it is inserted into
 	for written, packed := range parser.ValueRows(v) {
 		if count++; len(written) != len(v.Rows[0]) {
 			b.a.errorf(written[0], "", "all VALUES rows must have the same length, but found %d and %d values",
@@ -106,6 +116,11 @@ func (b *exprBinder) bindValueTypes(v *ast.Values) (unpacked [][]expr.Expr, comm
 				common = append(common, x.Type())
 			}
 			c, fits := types.CommonType(common[i], x.Type())
+			isMixed := !common[i].Equal(x.Type()) && common[i].Kind != types.Null && x.Type().Kind != types.Null
+			if target, ok := b.a.inserted.targetType(v, i); ok && (usesTarget[i] ||
+				isMixed && (!fits || c.IsFloat() || !target.IsNumeric())) {
+				c, fits, usesTarget[i] = target, true, true
+			}
 			if !fits {
 				mismatchColumn, mismatch = i, func() {
 					b.a.errorf(written[i], "cast one side to the type of the other",

@@ -237,7 +237,8 @@ func TestPreparedStatements(t *testing.T) {
 		err != nil {
 		t.Errorf("%d rows, %v", rows, err)
 	}
-	for _, text := range []string{"CREATE TABLE one AS SELECT 1 AS x", "INSERT INTO one SELECT 2"} {
+	for _, text := range []string{"CREATE TABLE one AS SELECT 1 AS x", "INSERT INTO one SELECT 2",
+		"INSERT INTO one SELECT 3 RETURNING x"} {
 		if rows, err := c.ExecuteUpdate(t.Context(), text); rows != 1 || err != nil {
 			t.Errorf("%s: %d rows, %v", text, rows, err)
 		}

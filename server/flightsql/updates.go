@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/apache/arrow-go/v18/arrow/ipc"
 	"github.com/apache/arrow-go/v18/arrow/memory"
@@ -12,6 +13,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/rainsql/rainsql/exec/op"
+	"github.com/rainsql/rainsql/parser/lex"
 	"github.com/rainsql/rainsql/server/flightsql/messages"
 )
 
@@ -96,10 +98,26 @@ func (s *server) update(c caller, stream grpc.ServerStream, st statement) (int64
 		return 0, err
 	}
 	defer s.remove(r, errGone)
-	if len(r.schema.Fields()) > 0 {
+	if len(r.schema.Fields()) == 0 {
+		return r.RowsWritten(), nil
+	}
+	if !hasReturning(st.Text) {
 		return 0, invalid("the statement returns rows; run it as a query")
 	}
-	return r.RowsWritten(), nil
+	for ; ; r.Row = r.Batch.Rows { // the change has committed, so it must not be reported as a failure
+		if ok, err := r.Next(nil); !ok {
+			return r.RowsWritten(), err
+		}
+	}
+}
+
+func hasReturning(text string) bool {
+	for t := range lex.Scan(text) {
+		if t.Type == lex.Ident && strings.EqualFold(t.Value, "RETURNING") {
+			return true
+		}
+	}
+	return false
 }
 
 // sentMessages is an ipc.MessageReader that reads the messages of a DoPut call.
