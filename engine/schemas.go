@@ -111,7 +111,8 @@ func (s *Session) dropSchema(ctx context.Context, cat *catalog, m *analyze.DropS
 	if err := removeAll(ctx, store, names); err != nil {
 		return err
 	}
-	h.Notice("dropped schema " + m.Name + ": " + human.Count(int64(len(names)), "file") + " removed from the file store")
+	h.Notice("dropped schema " + m.Name + ": " + human.Count(int64(len(names)), "file") +
+		" removed from the file store")
 	return nil
 }
 
@@ -146,7 +147,8 @@ func (t *tempSchema) get(create bool) string {
 // them there when it is closed. The name must be pg_temp_ followed by lowercase letters and digits.
 func (s *Session) UseTemporarySchema(name string) error {
 	if ok, _ := regexp.MatchString("^"+analyze.TempSchemaPrefix+"[a-z0-9]{1,40}$", name); !ok {
-		return errkind.Usage.Errorf("invalid temporary schema %q: expected pg_temp_ and up to 40 letters or digits", name)
+		return errkind.Usage.Errorf("invalid temporary schema %q: expected pg_temp_ and up to 40 letters or digits",
+			name)
 	}
 	s.temp, s.ownsTemp = &tempSchema{name: name}, false
 	return nil

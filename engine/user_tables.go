@@ -49,7 +49,9 @@ func (u userTables) UserTables(withColumns bool) ([]pgcatalog.UserTable, error) 
 	}
 	if !store.Remote {
 		for _, t := range tablesOfFiles(dataFilesIn("."), "./") {
-			if !slices.ContainsFunc(tables, func(stored namedTable) bool { return stored.name == t.name && stored.schema() == t.schema() }) {
+			if !slices.ContainsFunc(tables, func(stored namedTable) bool {
+				return stored.name == t.name && stored.schema() == t.schema()
+			}) {
 				tables = append(tables, t)
 			}
 		}
@@ -57,8 +59,9 @@ func (u userTables) UserTables(withColumns bool) ([]pgcatalog.UserTable, error) 
 	out := make([]pgcatalog.UserTable, 0, len(tables))
 	for _, t := range tables {
 		table := pgcatalog.UserTable{
-			Schema: t.schema(), Name: t.name, Bytes: t.bytes, Rows: -1, Materialized: analyze.IsMaterializedViewFile(t.path),
-			Temporary: strings.HasPrefix(t.schema(), analyze.TempSchemaPrefix),
+			Schema: t.schema(), Name: t.name, Bytes: t.bytes, Rows: -1,
+			Materialized: analyze.IsMaterializedViewFile(t.path),
+			Temporary:    strings.HasPrefix(t.schema(), analyze.TempSchemaPrefix),
 		}
 		if u.ctx.Err() != nil {
 			return nil, context.Cause(u.ctx)

@@ -65,7 +65,10 @@ func (c *cursor) constraint(ofTable bool) *ast.Constraint {
 	}
 	kinds := []string{ast.PrimaryKey, ast.Unique, ast.Check, ast.ForeignKey}
 	if !ofTable {
-		kinds = []string{ast.PrimaryKey, ast.Unique, ast.Check, ast.NotNull, ast.Nullable, ast.Default, ast.Identity, ast.AlwaysIdentity}
+		kinds = []string{
+			ast.PrimaryKey, ast.Unique, ast.Check, ast.NotNull, ast.Nullable, ast.Default, ast.Identity,
+			ast.AlwaysIdentity,
+		}
 	}
 	switch i := slices.IndexFunc(kinds, c.acceptKeywords); {
 	case i >= 0:

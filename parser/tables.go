@@ -13,8 +13,8 @@ import (
 // This file parses the SQL statements that create tables and views, and COPY. A statement that
 // writes rows is translated into a pipeline that ends in a sink.
 
-// tableStatement returns the name and rule of the statement at the cursor, if it creates, changes or
-// copies a table or view. The rule is nil for any other statement.
+// tableStatement returns the name and rule of the statement at the cursor, if it creates, changes
+// or copies a table or view. The rule is nil for any other statement.
 func tableStatement(c *cursor) (string, func(*lexer.PeekingLexer) (ast.Body, error)) {
 	at := c.lex.MakeCheckpoint()
 	defer c.lex.LoadCheckpoint(at)
@@ -90,8 +90,8 @@ func (c *cursor) createTable() *ast.Pipeline {
 	return p
 }
 
-// startsWithData tests for WITH [NO] DATA after a query. At the start of a query, these words name a
-// common table expression.
+// startsWithData tests for WITH [NO] DATA after a query. At the start of a query, these words name
+// a common table expression.
 func startsWithData(before, t, next lexer.Token) bool {
 	return before.Value != "" && isUnreserved(t, "WITH") && (isUnreserved(next, "DATA") || isUnreserved(next, "NO"))
 }
@@ -187,7 +187,9 @@ func (c *cursor) createView() ast.Body {
 		if s := name.Schema; s != nil && !strings.EqualFold(s.Text, "public") && !strings.EqualFold(s.Text, "pg_temp") {
 			panic(syntaxPanic{At(name, "remove the schema", "a temporary view cannot be created in a schema")})
 		}
-		return &ast.Let{Span: c.span(start), Name: &ast.Name{Span: name.Span, Text: name.Text, Quoted: name.Quoted}, Value: query}
+		return &ast.Let{
+			Span: c.span(start), Name: &ast.Name{Span: name.Span, Text: name.Text, Quoted: name.Quoted}, Value: query,
+		}
 	}
 	return &ast.CreateView{
 		Span: c.span(start), Materialized: materialized, Replace: replace, IfNotExists: ifNotExists, Name: name,

@@ -89,7 +89,10 @@ type appender struct {
 func NewAppender(
 	out write.Output, file scan.Input, display string, schema types.Schema, o connect.Options,
 ) (connect.Sink, error) {
-	changed := &connect.Error{File: display, Msg: "was changed by another statement", Hint: "run the statement again", Err: connector.ErrChanged}
+	changed := &connect.Error{
+		File: display, Msg: "was changed by another statement", Hint: "run the statement again",
+		Err: connector.ErrChanged,
+	}
 	if file == nil {
 		return nil, changed
 	}

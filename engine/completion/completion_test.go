@@ -101,7 +101,8 @@ var completions = []struct{ name, text, want string }{
 	{"a subquery to read sees nothing around it", "FROM './signs.csv' JOIN (FROM './posts.csv' FILTER Cat▮", ""},
 	{"behind a subquery", "FROM './signs.csv' FILTER EXISTS (FROM './posts.csv') AND Cat▮", "Category"},
 
-	{"aggregates first", "FROM './signs.csv' AGGREGATE c▮", "Category corr( count( count_if( count_star() covar_pop( …"},
+	{"aggregates first", "FROM './signs.csv' AGGREGATE c▮",
+		"Category corr( count( count_if( count_star() covar_pop( …"},
 	{"a function that is called already", "FROM './signs.csv' FILTER lengt▮(Category) > 1", "length"},
 	{"one without arguments that is called already", "FROM './signs.csv' EXTEND row_n▮()", "row_number"},
 	{"NULL is no type", "FROM './signs.csv' EXTEND id::nu▮", "NUMERIC"},

@@ -83,7 +83,8 @@ func grows(f expr.Function) bool {
 	for _, s := range f.Signatures {
 		_, result, _ := strings.Cut(s, "-> ")
 		switch result {
-		case "BOOL", "INT", "FLOAT", "DECIMAL", "DATE", "TIMESTAMP", "DATETIME", "INTERVAL", "LIST<NULL>", "TIME", "UUID":
+		case "BOOL", "INT", "FLOAT", "DECIMAL", "DATE", "TIMESTAMP", "DATETIME", "INTERVAL", "LIST<NULL>",
+			"TIME", "UUID":
 		default:
 			return true
 		}

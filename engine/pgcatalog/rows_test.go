@@ -57,7 +57,8 @@ func TestSchemasOfCatalogs(t *testing.T) {
 
 // information_schema numbers columns from 1.
 func TestPositionsOfColumns(t *testing.T) {
-	r := (&session{Client: otherClient, tables: nil}).newColumnRow("public", "t", 0, types.Field{Name: "n", Type: types.INT})
+	r := (&session{Client: otherClient, tables: nil}).newColumnRow("public", "t", 0,
+		types.Field{Name: "n", Type: types.INT})
 	if r["ordinal_position"] != 1 || r["dtd_identifier"] != "1" {
 		t.Error(r)
 	}

@@ -55,7 +55,8 @@ func (t *StoreTail) unreadReplaced(
 					Name: f.Info().Name, From: r.From, To: f.Size(), Lines: r.Lines, Last: true, ID: r.ID,
 					Generation: r.Generation, Left: true,
 				}
-				if o, err := formats.ResolveOptions(p.Name, p.Name, t.options); err == nil && !formats.CanFollow(p.Name, o) {
+				if o, err := formats.ResolveOptions(p.Name, p.Name, t.options); err == nil &&
+					!formats.CanFollow(p.Name, o) {
 					p.From, p.Lines = 0, 0
 				}
 				return p, nil

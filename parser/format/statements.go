@@ -70,7 +70,8 @@ func (b *builder) body(body ast.Body) *doc {
 	case *ast.Let:
 		return cat(text("LET "+name(s.Name)+" = "), b.nested(s.Value))
 	case *ast.CreateView:
-		return cat(text(createHead(optional(s.Materialized, "MATERIALIZED ")+"VIEW", s.Replace, s.IfNotExists, s.Name)+" AS"),
+		return cat(text(createHead(optional(s.Materialized, "MATERIALIZED ")+"VIEW", s.Replace, s.IfNotExists,
+			s.Name)+" AS"),
 			hardBreak(s.Value.Pos.Offset),
 			b.pipeline(s.Value))
 	case *ast.CreateFunction:

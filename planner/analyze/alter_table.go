@@ -26,7 +26,8 @@ func (a *Analyzer) bindAlter(s *ast.Alter) Statement {
 	renames := func(x *ast.Alteration) bool { return x.Kind == ast.RenameTable || x.Kind == ast.SetSchema }
 	switch i := slices.IndexFunc(s.Changes, renames); {
 	case i >= 0 && len(s.Changes) > 1:
-		a.errorf(s.Changes[i], "use a separate statement", "%s cannot be combined with other changes", s.Changes[i].Kind)
+		a.errorf(s.Changes[i], "use a separate statement", "%s cannot be combined with other changes",
+			s.Changes[i].Kind)
 	case i >= 0:
 		return a.bindRenameTable(s, s.Changes[0])
 	case s.Object != "TABLE":
@@ -54,7 +55,8 @@ func (a *Analyzer) bindRenameTable(s *ast.Alter, change *ast.Alteration) Stateme
 		a.errorf(s.Table, "drop the view and create it again", "cannot rename a materialized view that has a job")
 		return nil
 	case !registry.Lookup(file).Managed || connect.HasPattern(file):
-		a.errorf(s.Table, "", "only a single file in the file store can be renamed, but %q refers to '%s'", s.Table.Text, file)
+		a.errorf(s.Table, "", "only a single file in the file store can be renamed, but %q refers to '%s'",
+			s.Table.Text, file)
 		return nil
 	}
 	schema, _ := SplitSchema(file)

@@ -95,7 +95,8 @@ type Let struct{ Name string }
 
 // A Statement is the result of binding a statement. It is one of *Query, *Explain, *Describe,
 // *Summarize, *Show, *Setting, *Let, *CreateFunction, *CreateView, *DropTable, *RenameTable,
-// *CreateSchema, *DropSchema, *Skipped, *CreateJob, *CreateSavepoint, *ControlJob or *DropMaterializedView.
+// *CreateSchema, *DropSchema, *Skipped, *CreateJob, *CreateSavepoint, *ControlJob or
+// *DropMaterializedView.
 type Statement any
 
 // An Env holds the names that LET and CREATE FUNCTION define during a session. The zero value is

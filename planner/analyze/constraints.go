@@ -91,7 +91,9 @@ func (a *Analyzer) joinOnKey(c *changedTable, t, other *boundTable, key tabledef
 	for _, name := range key.Columns {
 		left, right := t.column(name), other.column(name)
 		common := widestType(left.Type, right.Type)
-		j.Keys = append(j.Keys, logical.JoinKey{Left: mustCast(left.Ref(), common), Right: mustCast(right.Ref(), common)})
+		j.Keys = append(j.Keys, logical.JoinKey{
+			Left: mustCast(left.Ref(), common), Right: mustCast(right.Ref(), common),
+		})
 	}
 	t.node = j
 }

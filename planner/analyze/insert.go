@@ -226,7 +226,9 @@ func (a *Analyzer) firstRowOfEachKey(c *changedTable, rows *boundTable, keys []t
 
 // rowNumber returns the 1-based position of each row of t.
 func (a *Analyzer) rowNumber(t *boundTable, at ast.Span) expr.Expr {
-	return a.bind(t, &ast.Call{Span: at, Name: ast.Name{Span: at, Text: "row_number"}, Over: &ast.Over{Span: at}}, "INSERT")
+	return a.bind(t, &ast.Call{
+		Span: at, Name: ast.Name{Span: at, Text: "row_number"}, Over: &ast.Over{Span: at},
+	}, "INSERT")
 }
 
 // fitTable projects the rows of t to the columns and types of the target table. Columns that the

@@ -105,7 +105,9 @@ func (a *Analyzer) joinSource(m *merge, s *ast.Modify) {
 }
 
 // bindUpsert binds INSERT … ON CONFLICT DO UPDATE as a MERGE on the given key.
-func (a *Analyzer) bindUpsert(c *changedTable, alias string, rows *boundTable, key tabledef.Key, v *ast.Insert) *boundTable {
+func (a *Analyzer) bindUpsert(
+	c *changedTable, alias string, rows *boundTable, key tabledef.Key, v *ast.Insert,
+) *boundTable {
 	m, o := a.newMerge(c, alias), v.OnConflict
 	if a.joinOnKey(c, m.rows, rows, key, logical.RightJoin); m.rows.scope.poison {
 		return m.rows
@@ -118,7 +120,9 @@ func (a *Analyzer) bindUpsert(c *changedTable, alias string, rows *boundTable, k
 	set := o.Set
 	if o.Replaces {
 		for _, at := range c.given {
-			set = append(set, &ast.Assign{Span: o.Span, Name: quotedName(o.Span, c.schema[at].Name), Expr: insert.Values[at]})
+			set = append(set, &ast.Assign{
+				Span: o.Span, Name: quotedName(o.Span, c.schema[at].Name), Expr: insert.Values[at],
+			})
 		}
 	}
 	m.actions = []*ast.Action{{Span: o.Span, When: ast.Matched, Cond: o.Where, Verb: "UPDATE", Set: set}, insert}
@@ -308,8 +312,10 @@ func (a *Analyzer) applyActions(m *merge) *boundTable {
 	}
 	if !m.picksOneMatch {
 		changed, verb := changes(), strings.Replace(a.change.Verb, "INSERT", "ON CONFLICT DO UPDATE", 1)
-		a.appendCheck(c, rows, a.rejectDuplicates(changed.node, []logical.Column{changed.scope.hiddenColumn(rowIDColumn)},
-			errkind.TooManyRows, verb+" cannot change a row of table "+c.name+" twice; remove the duplicates from the source"))
+		a.appendCheck(c, rows,
+			a.rejectDuplicates(changed.node, []logical.Column{changed.scope.hiddenColumn(rowIDColumn)},
+				errkind.TooManyRows,
+				verb+" cannot change a row of table "+c.name+" twice; remove the duplicates from the source"))
 	}
 	return a.writeAndReturn(c, rows, a.tableTarget(c, rows, false), changes(), m.returning)
 }

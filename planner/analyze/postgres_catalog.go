@@ -17,7 +17,8 @@ import (
 // bindCatalogTable binds a PostgreSQL catalog table, such as pg_catalog.pg_class or
 // information_schema.tables.
 func (a *Analyzer) bindCatalogTable(s *ast.Source, full string) (*boundTable, bool) {
-	if len(a.written) > 0 || a.hasDropped || a.hasChangedTables { // the table may list files that earlier statements write
+	// the table may list files that earlier statements write
+	if len(a.written) > 0 || a.hasDropped || a.hasChangedTables {
 		a.defers = true
 		return unknownTable(), true
 	}

@@ -1,11 +1,12 @@
 package analyze
 
 import (
-	"github.com/rainsql/rainsql/expr"
-	"github.com/rainsql/rainsql/parser/ast"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/parser/ast"
 
 	"github.com/apache/arrow-go/v18/arrow"
 )
@@ -25,7 +26,8 @@ var postgresFunctions = map[string]string{
 	"current_role": "current_setting('rainsql.user')", "user": "current_setting('rainsql.user')",
 	"pg_get_userbyid": "CASE WHEN $1 = 10 THEN current_setting('rainsql.user') ELSE 'unknown (OID=' || $1 || ')' END",
 
-	"pg_table_is_visible": "regexp_matches(pg_catalog.lookup('pg_namespace', pg_catalog.lookup('pg_class.relnamespace', " +
+	"pg_table_is_visible": "regexp_matches(pg_catalog.lookup('pg_namespace', " +
+		"pg_catalog.lookup('pg_class.relnamespace', " +
 		"$1)::BIGINT), '^(public|pg_catalog|pg_temp.*)$')",
 	"pg_type_is_visible": "$1 IS NOT NULL", "pg_function_is_visible": "$1 IS NOT NULL",
 	"pg_collation_is_visible":    "$1 IS NOT NULL",

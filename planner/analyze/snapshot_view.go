@@ -7,8 +7,8 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// A materialized view without FOLLOW is a snapshot, as in PostgreSQL. It is a table whose definition
-// holds the query, and only REFRESH changes it.
+// A materialized view without FOLLOW is a snapshot, as in PostgreSQL. It is a table whose
+// definition holds the query, and only REFRESH changes it.
 
 // SnapshotViewExtension is the file extension of materialized views without FOLLOW.
 const SnapshotViewExtension = ".mview.parquet"
@@ -22,7 +22,9 @@ func (a *Analyzer) bindCreateSnapshotView(v *ast.CreateView) Statement {
 	a.resetStatement()
 	file := SchemaDirectory(a.schemaOf(v.Name)) + v.Name.Text + SnapshotViewExtension
 	a.warn("materialized view " + v.Name.Text + " has no FOLLOW, so it changes only on REFRESH MATERIALIZED VIEW")
-	c := &changedTable{at: v.Name.Span, name: v.Name.Text, file: file, def: tabledef.Definition{Query: text}, stored: &Table{}}
+	c := &changedTable{
+		at: v.Name.Span, name: v.Name.Text, file: file, def: tabledef.Definition{Query: text}, stored: &Table{},
+	}
 	return a.refreshSnapshot(v.Name, c)
 }
 

@@ -210,7 +210,9 @@ func (a *Analyzer) tableTarget(c *changedTable, rows *boundTable, appends bool) 
 
 // fileSink returns the syntax tree of 'file' (mode = '…').
 func fileSink(at ast.Span, file, mode string) *ast.Sink {
-	option := &ast.Option{Span: at, Name: &ast.Name{Span: at, Text: "mode"}, Value: &ast.StringLit{Span: at, Value: mode}}
+	option := &ast.Option{
+		Span: at, Name: &ast.Name{Span: at, Text: "mode"}, Value: &ast.StringLit{Span: at, Value: mode},
+	}
 	return &ast.Sink{
 		Span: at, Path: &ast.Text{Span: at, Value: &ast.StringLit{Span: at, Value: file}},
 		Options: &ast.Options{Span: at, List: []*ast.Option{option}},
@@ -256,7 +258,9 @@ func (a *Analyzer) countRows(n logical.Node, by []logical.Column) (counted logic
 
 // rejectDuplicates returns a node without rows that fails if two rows of n are equal in the given
 // columns. Rows with a NULL in any of those columns are never equal.
-func (a *Analyzer) rejectDuplicates(n logical.Node, by []logical.Column, kind errkind.Kind, message string) *logical.Assert {
+func (a *Analyzer) rejectDuplicates(
+	n logical.Node, by []logical.Column, kind errkind.Kind, message string,
+) *logical.Assert {
 	for _, col := range by {
 		n = &logical.Filter{Input: n, Cond: expr.MustCall("is_not_null", col.Ref())}
 	}

@@ -88,7 +88,8 @@ func (a *Analyzer) addConstraint(c *changedTable, k *ast.Constraint, column *ast
 		a.setDefault(c, c.schema[positions[0]], k.Expr)
 	case ast.Identity, ast.AlwaysIdentity:
 		if k.Kind == ast.AlwaysIdentity {
-			a.warn(fmt.Sprintf("warning: column %q accepts explicit values, although it is GENERATED ALWAYS", columns[0]))
+			a.warn(fmt.Sprintf("warning: column %q accepts explicit values, although it is GENERATED ALWAYS",
+				columns[0]))
 		}
 		if !c.schema[positions[0]].Type.IsInt() {
 			a.errorf(k, "", "an identity column must have an integer type")
@@ -97,7 +98,8 @@ func (a *Analyzer) addConstraint(c *changedTable, k *ast.Constraint, column *ast
 	case ast.Check:
 		text := a.storedExpr(ast.Rewrite(k.Expr, c.withoutQualifier))
 		if a.bindCheck(c.placeholderRows(a), text, k.Expr) != nil {
-			c.def.Checks = append(c.def.Checks, tabledef.Check{Name: a.constraintName(c, k, columns, "check"), Expr: text})
+			c.def.Checks = append(c.def.Checks,
+				tabledef.Check{Name: a.constraintName(c, k, columns, "check"), Expr: text})
 		}
 	case ast.Unique:
 		c.def.Keys = append(c.def.Keys, tabledef.Key{Name: a.constraintName(c, k, columns, "key"), Columns: columns})
@@ -215,8 +217,8 @@ func (a *Analyzer) bindStoredExpr(in *scope, e tabledef.Expr, at ast.Node, where
 	return x
 }
 
-// bindCheck returns a condition that is true for the rows of t that satisfy a check, or nil after an
-// error. A check is satisfied unless it is false.
+// bindCheck returns a condition that is true for the rows of t that satisfy a check, or nil after
+// an error. A check is satisfied unless it is false.
 func (a *Analyzer) bindCheck(t *boundTable, check tabledef.Expr, at ast.Node) expr.Expr {
 	x := a.bindStoredExpr(t.scope, check, at, "CHECK")
 	if x == nil {
@@ -273,7 +275,8 @@ const maxWidenedScale = 18
 // it can have a larger scale if the column allows that. It is nil after an error.
 func (a *Analyzer) assignedValue(c *changedTable, f types.Field, x expr.Expr, at ast.Node) expr.Expr {
 	from, to := x.Type(), f.Type
-	if from.Kind == types.Decimal && to.Kind == types.Decimal && from.Scale > to.Scale && c.def.Columns[f.Name].AnyScale {
+	if from.Kind == types.Decimal && to.Kind == types.Decimal && from.Scale > to.Scale &&
+		c.def.Columns[f.Name].AnyScale {
 		if to = types.DecimalOf(int(to.Precision), min(int(from.Scale), maxWidenedScale)); to.Scale < from.Scale {
 			a.warn(fmt.Sprintf("warning: values of column %q are rounded to %d decimal places", f.Name, to.Scale))
 		}

@@ -76,7 +76,8 @@ func (a *Analyzer) bindCreateTable(p *ast.Pipeline, into *ast.Into) Statement {
 	}
 	if t.target.Options.TableDefinition = c.def.Encode(); a.HasEarlierServers && c.def.Encode() != "" {
 		t.target.Options.TableDefinition = ""
-		a.warn("warning: table " + c.name + " has no constraints or defaults, because some servers are too old for them")
+		a.warn("warning: table " + c.name +
+			" has no constraints or defaults, because some servers are too old for them")
 	}
 	a.change = &TableChange{Verb: "CREATE", Table: c.name, Path: c.file}
 	return a.queryOf(p, t)

@@ -20,7 +20,10 @@ func (s *server) handleCall(_ any, raw grpc.ServerStream) (err error) {
 	method, _ := grpc.MethodFromServerStream(raw)
 	p, _ := peer.FromContext(raw.Context()) // already checked by authenticate
 	conn, who := p.Addr.(*client), session.CallerOf(raw.Context())
-	c := caller{clientSession: conn.sessionOf(raw.Context(), s.access), identity: who, call: raw.Context(), connected: conn.connected}
+	c := caller{
+		clientSession: conn.sessionOf(raw.Context(), s.access), identity: who, call: raw.Context(),
+		connected: conn.connected,
+	}
 	stream := &callStream{ServerStream: raw, inbound: conn.inbound, message: conn.budget.Reserve("request")}
 	defer stream.message.Release()
 	switch method {

@@ -275,7 +275,8 @@ func (c *client) report(name string) {
 	c.send(&pgproto3.ParameterStatus{Name: reported[i], Value: value})
 }
 
-// isDefaultSearchPath reports whether a search path lists only the schemas that are always searched.
+// isDefaultSearchPath reports whether a search path lists only the schemas that are always
+// searched.
 func isDefaultSearchPath(path string) bool {
 	return !slices.ContainsFunc(strings.Split(path, ","), func(schema string) bool {
 		return !slices.Contains([]string{"", "$user", "public", "pg_catalog", "pg_temp"}, strings.Trim(schema, ` "`))

@@ -26,7 +26,9 @@ const keptTokens = 1000
 // isForEngine reports whether a statement that starts with this token is passed to the engine in
 // full.
 func isForEngine(first lexer.Token) bool {
-	return slices.Contains([]string{"SELECT", "INSERT", "WITH", "VALUES", "FROM", "CREATE", "UPDATE", "DELETE", "MERGE"},
+	return slices.Contains([]string{
+		"SELECT", "INSERT", "WITH", "VALUES", "FROM", "CREATE", "UPDATE", "DELETE", "MERGE",
+	},
 		strings.ToUpper(first.Value))
 }
 

@@ -70,7 +70,8 @@ func TestConcurrentChangesLoseNothing(t *testing.T) {
 	}
 	wg.Wait()
 	got := ask(t, connect(t, at, ""), "SELECT n, (SELECT count(*) FROM once) FROM counter")
-	if want := fmt.Sprintf("\n%d|%d\n", clients*rounds, rounds); !strings.Contains(got, want) || inserted.Load() != rounds {
+	if want := fmt.Sprintf("\n%d|%d\n", clients*rounds, rounds); !strings.Contains(got, want) ||
+		inserted.Load() != rounds {
 		t.Errorf("got %q after %d insertions, want %q", got, inserted.Load(), want)
 	}
 }
