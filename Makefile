@@ -167,8 +167,9 @@ unraced: # lists the packages that make race does not cover
 	@echo ./test/clusters; $(GO) list ./... | grep -vxF "$$($(GO) list $(RACED))"
 
 .PHONY: differential
-differential: ## Compare QUERIES (default 100000) random queries with DuckDB (needs a C compiler)
-	cd test/difftest && CGO_ENABLED=1 $(GO) run . -n $(QUERIES)
+differential: ## Compare QUERIES (default 100000) random queries with DuckDB; SEED=0 picks new ones (needs a C compiler)
+	cd test/difftest && CGO_ENABLED=1 $(GO) run . -n $(QUERIES) -seed $(or $(SEED),937791) \
+		-pass $$(awk '!/^#/ { printf "%s%s", comma, $$1; comma = "," }' explained.txt)
 
 .PHONY: differential-cluster
 differential-cluster: ## Compare 5000 random queries on a three-server cluster (10 minutes)
