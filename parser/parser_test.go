@@ -137,7 +137,7 @@ func TestConformance(t *testing.T) {
 
 func FuzzParse(f *testing.F) {
 	for _, pattern := range []string{
-		"testdata/errors/*.rql", "format/testdata/format/*.rql", "../../shared/conformance/*.rql",
+		"testdata/errors/*.rql", "format/testdata/*/*.rql", "../../shared/conformance/*.rql",
 	} {
 		files, _ := filepath.Glob(pattern)
 		for _, file := range files {

@@ -83,8 +83,11 @@ func (a *API) putFile(w http.ResponseWriter, r *http.Request) error {
 	}
 	defer release()
 	mode := sdfs.MustNotExist
-	if r.URL.Query().Get("mode") == "replace" {
+	switch r.URL.Query().Get("mode") {
+	case "replace":
 		mode = sdfs.Replace
+	case "append":
+		mode = sdfs.Append
 	}
 	out, err := store.Create(r.Context(), r.PathValue("name"), mode)
 	if err != nil {
