@@ -55,23 +55,56 @@ func constraintRows(s *session) (rows []row) {
 	return rows
 }
 
-// constraintTextRows holds the results of pg_get_constraintdef.
+// quoteName quotes a name unless it consists of lowercase letters, underscores and later digits.
+func quoteName(name string) string {
+	if name != "" && name[0] > '9' && strings.Trim(name, "abcdefghijklmnopqrstuvwxyz_0123456789") == "" {
+		return name
+	}
+	return `"` + strings.ReplaceAll(name, `"`, `""`) + `"`
+}
+
+func columnList(names []string) string {
+	quoted := make([]string, len(names))
+	for i, name := range names {
+		quoted[i] = quoteName(name)
+	}
+	return "(" + strings.Join(quoted, ", ") + ")"
+}
+
+func (t *UserTable) indexDefinition(name string, columns []string) string {
+	return fmt.Sprintf("CREATE UNIQUE INDEX %s ON %s.%s USING btree %s",
+		quoteName(name), quoteName(t.Schema), quoteName(t.Name), columnList(columns))
+}
+
+func indexDefinitionRows(s *session) (rows []row) {
+	for _, t := range s.tables {
+		for _, k := range t.Constraints.Keys {
+			rows = append(rows, row{
+				"schemaname": t.Schema, "tablename": t.Name, "indexname": k.Name,
+				"indexdef": t.indexDefinition(k.Name, k.Columns),
+			})
+		}
+	}
+	return rows
+}
+
+// constraintTextRows holds the results of pg_get_constraintdef and pg_get_indexdef. The key of an
+// index's nth column is the OID of the index plus n << 32.
 func constraintTextRows(s *session) (rows []row) {
 	for _, t := range s.tables {
 		add := func(name, text string) {
 			rows = append(rows, row{"oid": t.objectOID("constraint", name), "definition": text})
 		}
 		for _, k := range t.Constraints.Keys {
-			kind, names := "UNIQUE", slices.Clone(k.Columns)
+			kind, index := "UNIQUE ", t.objectOID("index", k.Name)
 			if k.Primary {
-				kind = "PRIMARY KEY"
+				kind = "PRIMARY KEY "
 			}
-			for i, name := range names {
-				if strings.Trim(name, "abcdefghijklmnopqrstuvwxyz_") != "" {
-					names[i] = `"` + strings.ReplaceAll(name, `"`, `""`) + `"`
-				}
+			add(k.Name, kind+columnList(k.Columns))
+			rows = append(rows, row{"oid": index, "definition": t.indexDefinition(k.Name, k.Columns)})
+			for i, name := range k.Columns {
+				rows = append(rows, row{"oid": index + int64(i+1)<<32, "definition": quoteName(name)})
 			}
-			add(k.Name, kind+" ("+strings.Join(names, ", ")+")")
 		}
 		for _, c := range t.Constraints.Checks {
 			add(c.Name, "CHECK ("+c.Expr.Text+")")
@@ -84,7 +117,9 @@ func constraintTextRows(s *session) (rows []row) {
 func indexRows(s *session) (rows []row) {
 	for _, t := range s.tables {
 		for _, k := range t.Constraints.Keys {
+			zeros := "[0" + strings.Repeat(",0", len(k.Columns)-1) + "]"
 			rows = append(rows, row{
+				"indoption": zeros, "indclass": zeros, "indcollation": zeros,
 				"indexrelid": t.objectOID("index", k.Name), "indrelid": t.oid, "indnatts": len(k.Columns),
 				"indnkeyatts": len(k.Columns), "indisunique": true, "indisprimary": k.Primary, "indimmediate": true,
 				"indisvalid": true, "indisready": true, "indislive": true, "indkey": t.columnNumbers(k.Columns),

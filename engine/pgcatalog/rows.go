@@ -36,6 +36,8 @@ var rowsOf = map[string]func(*session) []row{
 	"pg_catalog.pg_constraint":             constraintRows,
 	"pg_catalog.rainsql_constraint_texts":  constraintTextRows,
 	"pg_catalog.pg_index":                  indexRows,
+	"pg_catalog.pg_indexes":                indexDefinitionRows,
+	"pg_catalog.rainsql_indexed_class":     classRows,
 	"information_schema.table_constraints": tableConstraintRows,
 	"information_schema.key_column_usage":  keyColumnRows,
 	"information_schema.views":             informationViewRows,
@@ -80,7 +82,7 @@ func userRows(s *session) []row {
 func accessMethodRows(*session) []row {
 	return []row{
 		{"oid": heapOID, "amname": "heap", "amhandler": 3, "amtype": "t"},
-		{"oid": 403, "amname": "btree", "amhandler": 330, "amtype": "i"},
+		{"oid": btreeOID, "amname": "btree", "amhandler": 330, "amtype": "i"},
 	}
 }
 
@@ -129,7 +131,13 @@ func classRows(s *session) []row {
 		if t.Bytes >= 0 {
 			more["relpages"] = (t.Bytes + pageBytes - 1) / pageBytes
 		}
-		rows = append(rows, newClassRow(t.oid, t.Name, int(schemaOID(t.Schema)), t.kind(), more))
+		more["relhasindex"], more["relchecks"] = len(t.Constraints.Keys) > 0, len(t.Constraints.Checks)
+		schema := int(schemaOID(t.Schema))
+		rows = append(rows, newClassRow(t.oid, t.Name, schema, t.kind(), more))
+		for _, k := range t.Constraints.Keys {
+			index := row{"relam": btreeOID, "relnatts": len(k.Columns), "relreplident": "n"}
+			rows = append(rows, newClassRow(t.objectOID("index", k.Name), k.Name, schema, "i", index))
+		}
 	}
 	return rows
 }
@@ -197,7 +205,7 @@ func newAttributeRow(table int64, i int, f types.Field) row {
 	case types.Decimal:
 		r["attstorage"] = "m"
 	}
-	if elem := innermost(f.Type); elem.Kind == types.String {
+	if elem := innermost(f.Type); elem.IsPlainString() {
 		r["attcollation"] = 100
 	}
 	return r

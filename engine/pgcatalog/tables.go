@@ -32,6 +32,7 @@ const (
 	informationOID = 13207
 	databaseOID    = 16383
 	heapOID        = 2
+	btreeOID       = 403
 	firstTableOID  = 16384
 )
 
@@ -75,8 +76,14 @@ type row map[string]any
 
 // Table returns a catalog table, such as "pg_catalog.pg_class". The ok result is false if the table
 // does not exist.
+//
+// Listing the keys of tables requires opening their files, so pg_class omits indexes and
+// constraints. "pg_catalog.rainsql_indexed_class" is pg_class with that information.
 func Table(name string, from Source) (t listing.Table, ok bool, err error) {
 	schema, short, _ := strings.Cut(name, ".")
+	if short == "rainsql_indexed_class" {
+		short = "pg_class"
+	}
 	at := slices.IndexFunc(relations(), func(r Relation) bool { return r.Name == short && r.Schema == schema })
 	if at < 0 {
 		return t, false, nil
@@ -167,5 +174,6 @@ var (
 		"pg_catalog.pg_attribute": true, "information_schema.columns": true, "pg_catalog.pg_attrdef": true,
 		"pg_catalog.pg_constraint": true, "pg_catalog.pg_index": true, "information_schema.table_constraints": true,
 		"information_schema.key_column_usage": true, "pg_catalog.rainsql_constraint_texts": true,
+		"pg_catalog.rainsql_indexed_class": true, "pg_catalog.pg_indexes": true,
 	}
 )

@@ -3,6 +3,7 @@ package analyze
 import (
 	"encoding/hex"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,7 +22,7 @@ func (a *Analyzer) bindCatalogTable(s *ast.Source, full string) (*boundTable, bo
 		a.defers = true
 		return unknownTable(), true
 	}
-	found, _, err := a.catalog.SystemTable(a.ctx, full)
+	found, _, err := a.catalog.SystemTable(a.ctx, a.catalogVariant(full))
 	if err != nil {
 		a.errorf(s.Name, "", "%s: %s", full, err)
 		return unknownTable(), true
@@ -31,6 +32,18 @@ func (a *Analyzer) bindCatalogTable(s *ast.Source, full string) (*boundTable, bo
 	}
 	_, short, _ := strings.Cut(full, ".")
 	return a.newListing(full, short, found), true
+}
+
+// indexReference matches the names through which a query reaches indexes and constraints in pg_class.
+var indexReference = regexp.MustCompile(`(?i)\b(relhasindex|relchecks|pg_index|pg_get_indexdef|conindid)\b`)
+
+// catalogVariant returns the table to read for a catalog. Only a script that refers to indexes gets
+// them in pg_class, because finding them opens every table, which a plain list of tables must avoid.
+func (a *Analyzer) catalogVariant(name string) string {
+	if name == "pg_catalog.pg_class" && indexReference.MatchString(a.src) {
+		return "pg_catalog.rainsql_indexed_class"
+	}
+	return name
 }
 
 // catalogSchemas lists the schemas that can qualify a function. They all share one namespace.
@@ -55,7 +68,7 @@ var catalogLookups = map[string][3]string{
 // catalogColumns returns the key and value columns of the given catalogLookups entry.
 func (a *Analyzer) catalogColumns(n ast.Node, which string) (keys, values []string, ok bool) {
 	at := catalogLookups[which]
-	t, _, err := a.catalog.SystemTable(a.ctx, at[0])
+	t, _, err := a.catalog.SystemTable(a.ctx, a.catalogVariant(at[0]))
 	if err != nil || t == nil {
 		a.errorf(n, "", "cannot read %s: %v", at[0], err)
 		return nil, nil, false

@@ -12,8 +12,7 @@ import (
 
 // postgresFunctions defines the PostgreSQL functions that clients call to inspect tables and the
 // session. Each is an expression in which $1 is the first argument and omitted arguments are NULL.
-// Files have no constraints, indexes, triggers or comments, so the functions that describe those
-// return NULL.
+// Tables have no triggers or comments, so the functions that describe those return NULL.
 var postgresFunctions = map[string]string{
 	"version":        "'PostgreSQL ' || current_setting('server_version') || ' (rainsql)'",
 	"current_schema": "'public'",
@@ -37,7 +36,8 @@ var postgresFunctions = map[string]string{
 	"pg_indexes_size":      "CASE WHEN $1 IS NOT NULL THEN 0 END", "pg_client_encoding": "'UTF8'",
 	"getdatabaseencoding": "'UTF8'", "quote_nullable": "coalesce(quote_literal($1), 'NULL')",
 
-	"pg_get_expr": "$1::STRING", "pg_get_indexdef": "NULL::STRING",
+	"pg_get_expr":          "$1::STRING",
+	"pg_get_indexdef":      "pg_catalog.lookup('pg_constraint.definition', $1::BIGINT + (coalesce($2, 0)::BIGINT << 32))",
 	"pg_get_constraintdef": "pg_catalog.lookup('pg_constraint.definition', $1)",
 	"pg_get_ruledef":       "NULL::STRING",
 	"pg_get_triggerdef":    "NULL::STRING", "pg_get_partkeydef": "NULL::STRING",
