@@ -2,7 +2,6 @@ package parquet
 
 import (
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"math"
 
@@ -15,6 +14,7 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // append writes the slots (values and NULLs) of a leaf column.
@@ -125,15 +125,17 @@ func (w *leafWriter) decimals(v []decimal128.Num) func(i int32) error {
 }
 
 func (w *leafWriter) intervals(v []arrow.MonthDayNanoInterval) func(i int32) error {
+	const useOtherType = "use a STRING column, or store seconds with epoch(x)"
 	return func(i int32) error {
 		x := v[i]
 		ms := x.Nanoseconds / 1_000_000
 		switch {
 		case x.Months < 0 || x.Days < 0 || x.Nanoseconds < 0:
-			return errors.New("cannot write a negative INTERVAL to Parquet")
-		case ms*1_000_000 != x.Nanoseconds || ms > math.MaxUint32:
-			return fmt.Errorf("cannot write an INTERVAL with %d ns: Parquet supports only whole milliseconds, "+
-				"up to 49 days", x.Nanoseconds)
+			return intervalError{x, "negative intervals", useOtherType}
+		case ms*1_000_000 != x.Nanoseconds:
+			return intervalError{x, "fractions of a millisecond", useOtherType}
+		case ms > math.MaxUint32:
+			return intervalError{x, "more than 1193 hours", "convert the hours to days with justify_hours(x)"}
 		}
 		var b [12]byte
 		binary.LittleEndian.PutUint32(b[:], uint32(x.Months))
@@ -143,6 +145,20 @@ func (w *leafWriter) intervals(v []arrow.MonthDayNanoInterval) func(i int32) err
 		return nil
 	}
 }
+
+// An intervalError reports an INTERVAL that Parquet's type for intervals cannot represent.
+type intervalError struct {
+	value       arrow.MonthDayNanoInterval
+	limit, hint string
+}
+
+func (e intervalError) Error() string {
+	return fmt.Sprintf("cannot store the INTERVAL '%s': Parquet files, including tables, do not support %s",
+		text.AppendInterval(nil, e.value), e.limit)
+}
+
+// ErrorKind classifies the error for package errkind.
+func (intervalError) ErrorKind() errkind.Kind { return errkind.OutOfRange }
 
 // texts returns a function that writes byte array values. If both the input and the chunk are
 // dictionary-encoded, each distinct value is looked up only once.

@@ -109,6 +109,9 @@ func (s *Sink) Write(cols []arrow.Array, rows int) error {
 
 func (s *Sink) locateError(col int, err error) error {
 	e := &connect.Error{Column: s.schema[col].Name, Msg: err.Error(), Err: err, Hint: "CAST it to STRING"}
+	if interval := (intervalError{}); errors.As(err, &interval) {
+		e.Hint = interval.hint
+	}
 	return e
 }
 

@@ -180,7 +180,8 @@ func TestRefusals(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := sink.Write([]arrow.Array{a}, 1); err == nil || !strings.Contains(err.Error(), `column "iv"`) {
+		if err := sink.Write([]arrow.Array{a}, 1); err == nil || !strings.Contains(err.Error(), `column "iv"`) ||
+			!strings.Contains(err.Error(), "cannot store the INTERVAL '") {
 			t.Errorf("%v: %v", iv, err)
 		}
 		if err := sink.Commit(); err == nil || !out.Aborted || out.Committed {
