@@ -51,12 +51,12 @@ func (v Value) constant(ctx context.Context) (*expr.Literal, error) {
 // source returns SQL text for a value whose type is t.
 func (v Value) source(t types.Type) string {
 	quoted := "'" + strings.ReplaceAll(string(v.Data), "'", "''") + "'"
-	switch t.Kind {
-	case types.Null:
+	switch {
+	case t.Kind == types.Null:
 		return " NULL "
-	case types.String:
+	case t.IsPlainString():
 		return " " + quoted + " "
-	case types.Bytes:
+	case t.Kind == types.Bytes:
 		return " unhex('" + hex.EncodeToString(v.Data) + "')"
 	}
 	return " CAST(" + quoted + " AS " + t.String() + ")"
@@ -95,7 +95,7 @@ func (t *Template) Bind(ctx context.Context, s *engine.Session, values []Value) 
 			continue
 		}
 		s.SetParam(names[i], string(v.Data)) // for paths, options and LIMIT
-		if constant.T.Kind != types.String {
+		if !constant.T.IsPlainString() {
 			s.SetTypedParam(names[i], constant)
 		}
 	}

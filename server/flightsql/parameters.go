@@ -2,9 +2,11 @@ package flightsql
 
 import (
 	"bytes"
+	"encoding/hex"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
+	"github.com/apache/arrow-go/v18/arrow/ipc"
 
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/prepared"
@@ -12,6 +14,9 @@ import (
 
 // maxBoundBytes limits the size of a statement together with its parameter values.
 const maxBoundBytes = 4 * maxRequestBytes
+
+// uuidExtension is the name of Arrow's canonical extension type for UUIDs.
+const uuidExtension = "arrow.uuid"
 
 func parseTemplate(text string) (*prepared.Template, error) {
 	t, err := prepared.Parse(text)
@@ -56,6 +61,11 @@ func valuesOf(batch arrow.RecordBatch, order []int, row int) (values []prepared.
 		if values[i], err = valueAt(batch.Column(col), row); err != nil {
 			return nil, err
 		}
+		// Arrow's reader keeps the name of an extension type in the metadata unless the type is registered.
+		name, _ := batch.Schema().Field(col).Metadata.GetValue(ipc.ExtensionTypeKeyName)
+		if name == uuidExtension && values[i].Type == types.BYTES.String() {
+			values[i] = prepared.Of(types.UUID, hex.EncodeToString(values[i].Data))
+		}
 	}
 	return values, nil
 }
@@ -83,8 +93,14 @@ func valueAt(a arrow.Array, row int) (prepared.Value, error) {
 		return as(types.FLOAT32)
 	case *array.Float64, *array.Float16:
 		return as(types.FLOAT)
-	case *array.String, *array.LargeString, *array.StringView, *array.Time32, *array.Time64:
+	case *array.String, *array.LargeString, *array.StringView:
 		return as(types.STRING)
+	case *array.Time32, *array.Time64:
+		return as(types.TIME)
+	case array.ExtensionArray:
+		if a.ExtensionType().ExtensionName() == uuidExtension {
+			return as(types.UUID)
+		}
 	case interface{ Value(row int) []byte }:
 		return prepared.Value{Type: types.BYTES.String(), Data: bytes.Clone(a.Value(row))}, nil
 	case *array.Date32, *array.Date64:
