@@ -75,7 +75,24 @@ func sqlVerbError(t, ahead lexer.Token, piped bool) *Diagnostic {
 	if up := strings.ToUpper(ahead.Value); word == "WITH" && (up == "ROLLUP" || up == "CUBE") {
 		return sqlConstruct{"WITH " + up, "write " + up + "(keys)"}.at(t.Pos, after(ahead))
 	}
+	if clause, ok := lockingClauses[strings.ToUpper(ahead.Value)]; ok && word == "FOR" {
+		return sqlConstruct{clause, "rows cannot be locked; remove the clause"}.at(t.Pos, after(ahead))
+	}
 	return n.at(t.Pos, after(t))
+}
+
+// lockingClauses maps the word after FOR to the row-locking clause that it starts.
+var lockingClauses = map[string]string{
+	"UPDATE": "FOR UPDATE", "SHARE": "FOR SHARE", "NO": "FOR NO KEY UPDATE", "KEY": "FOR KEY SHARE",
+}
+
+// atLockingClause reports whether FOR starts a row-locking clause here, and is therefore not an alias.
+func (c *cursor) atLockingClause() bool {
+	if t := c.peek(); t.Type == lex.Quoted || !strings.EqualFold(t.Value, "FOR") {
+		return false
+	}
+	ahead := c.peek2()
+	return ahead.Type != lex.Quoted && lockingClauses[strings.ToUpper(ahead.Value)] != ""
 }
 
 // checkKeys rejects a numeric grouping key, which in SQL would be a column position.

@@ -213,6 +213,10 @@ func (a *Analyzer) bindAggregate(t *boundTable, e ast.Expr, g *aggregateContext)
 	return b.bind(e)
 }
 
+// changeClauses lists the values of exprBinder.where in the statements that change a table, which
+// have no AGGREGATE.
+var changeClauses = []string{"UPDATE", "INSERT", "WHEN", "WHERE", "RETURNING"}
+
 // bindAggregateCall binds an aggregate call and returns a reference to its output column.
 func (b *exprBinder) bindAggregateCall(c *ast.Call) expr.Expr {
 	if b.group == nil {
@@ -222,6 +226,9 @@ func (b *exprBinder) bindAggregateCall(c *ast.Call) expr.Expr {
 			return b.bindColumn(c, "", ast.Name{Span: c.Name.Span, Text: text, Quoted: true})
 		}
 		switch {
+		case b.scope.names == nil && slices.Contains(changeClauses, b.where):
+			b.a.errorf(c, "compute the aggregate in a subquery: (SELECT "+text+" FROM …)",
+				"aggregate function %s is not allowed in %s", strings.ToLower(c.Name.Text), b.where)
 		case b.scope.names == nil:
 			b.a.errorf(c, b.aggregateHint(c), "aggregate function %s is only allowed in AGGREGATE",
 				strings.ToLower(c.Name.Text))
