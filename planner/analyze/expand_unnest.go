@@ -5,6 +5,7 @@ import (
 	"math"
 	"strings"
 
+	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/parser/ast"
 )
@@ -18,7 +19,13 @@ func (x *expander) unnestedItems(it *ast.Item) []*ast.Item {
 		return []*ast.Item{it}
 	}
 	depth, value := x.unnestDepth(c.Args[1:]), c.Args[0]
-	t := x.a.typeOf(value, x.rows)
+	t, bound := types.NULL, (&exprBinder{a: x.a}).bindSilently(value, x.rows)
+	if bound != nil {
+		t = bound.Type()
+	}
+	if t.Kind == types.Struct && expr.Volatile(bound) { // each field would evaluate the value again
+		x.errorf(value, "compute the value in a subquery", "cannot unnest a struct whose expression is volatile")
+	}
 	if t.Kind != types.Struct {
 		if len(c.Args) == 1 {
 			return []*ast.Item{it}
