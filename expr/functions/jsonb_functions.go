@@ -23,10 +23,12 @@ func jsonbFunctions() []*Entry {
 			addOverload("STRING -> STRING", jsonAt(textOut, postgresJSONType)),
 		newEntry("jsonb_extract_path", "extracts the value at a path that is given as keys and 0-based indexes",
 			`jsonb_extract_path('{"a": ["x"]}', 'a', '0')`, `"x"`).
-			addOverload("STRING, STRING… -> STRING", extractKeys(false)),
+			addOverload("STRING, STRING… -> STRING", extractKeys(false)).
+			addOverload("STRING, LIST<STRING> -> STRING", extractKeys(false)),
 		newEntry("jsonb_extract_path_text", "like jsonb_extract_path, but returns strings without quotes",
 			`jsonb_extract_path_text('{"a": ["x"]}', 'a', '0')`, "x").
-			addOverload("STRING, STRING… -> STRING", extractKeys(true)),
+			addOverload("STRING, STRING… -> STRING", extractKeys(true)).
+			addOverload("STRING, LIST<STRING> -> STRING", extractKeys(true)),
 		newEntry("jsonb_set", "like json_set, but the path is a list of keys and indexes, whose parent must exist",
 			`jsonb_set('{"a": [1]}', '{a,0}', '2')`, `{"a":[2]}`).
 			addFailingOverload("STRING, STRING, STRING -> STRING", set).
@@ -85,20 +87,36 @@ func keyListPath(c *kernelCall) func(i int) (*jsonPath, error) {
 	}
 }
 
+// keyArgumentsPath returns a function that reads a path from the arguments after the first, which
+// are either keys or one list of keys.
+func keyArgumentsPath(c *kernelCall) func(i int) (*jsonPath, error) {
+	if len(c.args) == 2 && c.args[1].Arr.DataType().ID() == arrow.LIST {
+		return keyListPath(c)
+	}
+	keys := make([]func(int) string, len(c.args)-1)
+	for k := range keys {
+		keys[k] = textIn(c.args[k+1])
+	}
+	p := jsonPath{steps: make([]jsonStep, len(keys))}
+	return func(i int) (*jsonPath, error) {
+		for k, key := range keys {
+			p.steps[k] = keyStep(key(i))
+		}
+		return &p, nil
+	}
+}
+
 func extractKeys(plain bool) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
-		docs, keys := bytesIn(c.args[0]), make([]func(int) string, len(c.args)-1)
-		for k := range keys {
-			keys[k] = textIn(c.args[k+1])
-		}
-		p := jsonPath{steps: make([]jsonStep, len(keys))}
+		docs, paths := bytesIn(c.args[0]), keyArgumentsPath(c)
 		return mapRows(c, bytesOut(c), func(i int) ([]byte, error) {
 			doc, err := jsonOrNull(docs(i))
 			if err != nil {
 				return nil, err
 			}
-			for k, key := range keys {
-				p.steps[k] = keyStep(key(i))
+			p, err := paths(i)
+			if err != nil { // the path contains NULL
+				return nil, errNull
 			}
 			switch v := p.first(doc); {
 			case v == nil, plain && v[0] == 'n':

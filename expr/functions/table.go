@@ -296,6 +296,7 @@ func Scalars(bind ListAggregateBinder) map[string]*Entry {
 		{"json", jsonFunctions()},
 		{"json", replaceable(jsonEditingFunctions()...)},
 		{"json", replaceable(jsonbFunctions()...)},
+		{"json", replaceable(jsonbOperators()...)},
 		{"other", otherFunctions()},
 		{"other", replaceable(uuidFunctions()...)},
 		{"other", replaceable(postgresFunctions()...)},
