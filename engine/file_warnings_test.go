@@ -19,6 +19,8 @@ func TestWarningsAboutFilesAndNames(t *testing.T) {
 		{"INSERT INTO 'k.csv' VALUES (2)", "will shadow the local file", 1},
 		{"TRANSFORM 2 AS id INTO './k.csv' (mode = 'append')", "will shadow", 0},
 		{"TRANSFORM 2 AS id INTO 'other.csv' (mode = 'append')", "will shadow", 0},
+		{`SELECT '{"a":1}'::JSON || '{"b":2}'::JSON`, "write jsonb_concat(", 1},
+		{`SELECT '{"a":1}'::JSON || 'x'`, "jsonb_concat", 0},
 		{"CREATE TABLE t AS SELECT 1 AS n; CREATE VIEW t AS SELECT 2 AS n", "t is now ambiguous", 1},
 		{"CREATE VIEW t AS SELECT 1 AS n; CREATE OR REPLACE VIEW t AS SELECT 2 AS n", "ambiguous", 0},
 	} {

@@ -33,7 +33,8 @@ func (b *exprBinder) newCall(n ast.Expr, args []ast.Expr, fn string, list ...exp
 	if x, ok := b.overrideCall(n, fn, list); ok {
 		return x
 	}
-	b.compareInDomain(fn, list)
+	compareInDomain(fn, list)
+	b.compareAsJSONB(fn, list)
 	fn, list = adaptToJSONText(b.a.adaptToRowValues(fn, list))
 	x, err := expr.NewCall(fn, list...)
 	if err != nil {

@@ -76,13 +76,16 @@ func (b *exprBinder) bindRowInSubquery(e *ast.In) expr.Expr {
 		j := &logical.Join{Kind: logical.MarkJoin, Mark: logical.NewMark(b.a.newID())}
 		var conditions []expr.Expr
 		for i, x := range row {
-			common, ok := types.ComparisonType(x.Type(), cols[i].Type())
+			operands := []expr.Expr{x, cols[i]}
+			compareInDomain("in", operands)
+			b.compareAsJSONB("in", operands)
+			common, ok := types.ComparisonType(operands[0].Type(), operands[1].Type())
 			if !ok {
 				b.a.report(errkind.TypeMismatch, e, "cast one side to the type of the other",
 					"cannot compare %s with a subquery column of type %s", x.Type(), cols[i].Type())
 				return nil
 			}
-			left, right := mustCast(x, common), mustCast(cols[i], common)
+			left, right := mustCast(operands[0], common), mustCast(operands[1], common)
 			if !maybe {
 				j.Keys = append(j.Keys, logical.JoinKey{Left: left, Right: right})
 				continue
@@ -276,6 +279,11 @@ func (b *exprBinder) bindAnyOfList(e *ast.Quantified, x expr.Expr) expr.Expr {
 	if in := b.anyOfConstantList(e, x); in != nil {
 		return in
 	}
+	if list, ok := e.List.(*ast.ListLit); ok && x.Type().Domain != types.NoDomain {
+		with := *e
+		with.List = listInDomain(list, x.Type())
+		e = &with
+	}
 	element := ast.Name{Span: e.Span, Text: "element of the list", Quoted: true}
 	test := func(op string) ast.Expr {
 		body := &ast.Binary{Span: e.Span, Op: op, X: e.X, Y: &ast.Ref{Span: e.Span, Name: element}}
@@ -325,7 +333,8 @@ func (b *exprBinder) anyOfConstantList(e *ast.Quantified, x expr.Expr) expr.Expr
 	}
 	values, _ := list.Value.([]any)
 	elem := *list.T.Elem
-	if elem.IsNested() || elem.HasClock() || !elem.Equal(x.Type()) && (!elem.IsNumeric() || !x.Type().IsNumeric()) {
+	isAlike := elem.IsNumeric() && x.Type().IsNumeric() || elem.IsPlainString() && x.Type().Kind == types.String
+	if elem.IsNested() || elem.HasClock() || !elem.Equal(x.Type()) && !isAlike {
 		return nil
 	}
 	b.a.reserve(int64(len(values)) * logical.ExprNodeBytes)
@@ -333,7 +342,10 @@ func (b *exprBinder) anyOfConstantList(e *ast.Quantified, x expr.Expr) expr.Expr
 	for i, v := range values {
 		items[i] = &expr.Literal{Value: v, T: elem}
 	}
-	in, err := expr.NewIn(x, items, false)
+	operands := append([]expr.Expr{x}, items...)
+	compareInDomain("in", operands)
+	b.compareAsJSONB("in", operands)
+	in, err := expr.NewIn(operands[0], operands[1:], false)
 	if err != nil {
 		return nil
 	}

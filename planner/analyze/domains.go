@@ -1,56 +1,84 @@
 package analyze
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// comparisonNames lists the functions that compare all of their arguments with each other.
+// comparisonNames lists the functions that compare their arguments, or the elements of their
+// arguments, with each other.
 var comparisonNames = []string{
 	"=", "==", "<>", "!=", "<", "<=", ">", ">=", "between", "in", "is_distinct", "is_not_distinct", "nullif",
+	"least", "greatest", "list_contains", "list_has", "array_contains", "array_has", "list_position",
+	"array_position", "list_has_any", "list_has_all",
 }
 
-// compareInDomain converts the string literals that are compared with a TIME or UUID to that type,
-// so that '9:00' equals 09:00:00.
-//
-// Earlier releases read such columns as strings. In the native dialect, a value that may come from
-// a column is therefore still compared with the literal as written, and a warning reports this.
-func (b *exprBinder) compareInDomain(fn string, args []expr.Expr) {
-	at := slices.IndexFunc(args, func(x expr.Expr) bool { return x.Type().Domain != types.NoDomain })
-	if at < 0 || !slices.Contains(comparisonNames, strings.ToLower(fn)) {
-		return
-	}
-	t := args[at].Type()
-	for i, x := range args {
-		l, ok := x.(*expr.Literal)
-		if !ok || !l.T.IsPlainString() || l.Value == nil {
-			continue
+// compareInDomain converts the string constants that are compared with a TIME or UUID to that type,
+// so that '9:00' equals 09:00:00. A constant that is not a valid value, such as a prefix, is
+// compared as a string, because earlier releases read such columns as strings.
+func compareInDomain(fn string, args []expr.Expr) {
+	for _, x := range args {
+		t := x.Type()
+		if t.Kind == types.List {
+			t = *t.Elem
 		}
-		written := l.Value.(string)
-		canonical, ok := text.AppendCanonical(nil, t.Domain, []byte(written))
-		switch {
-		case !ok || string(canonical) == written:
-		case b.a.env.dialect == postgresDialect || createsDomain(args[at]):
-			args[i] = &expr.Literal{Value: string(canonical), T: t}
-		default:
-			b.a.warn(fmt.Sprintf("'%s' is compared with a %s column as a string; to compare the values, "+
-				"write %[2]s '%[1]s'", written, t))
+		if t.Domain != types.NoDomain && slices.Contains(comparisonNames, strings.ToLower(fn)) {
+			for i := range args {
+				args[i] = inDomain(args[i], t)
+			}
+			return
 		}
 	}
 }
 
-// createsDomain reports whether x, which is a TIME or UUID, is computed from values of other types.
-func createsDomain(x expr.Expr) bool {
+// inDomain converts a string constant, or those in a list, to the canonical text of type t.
+func inDomain(x expr.Expr, t types.Type) expr.Expr {
+	canonical := func(v any) any {
+		if written, isString := v.(string); isString {
+			if out, ok := text.AppendCanonical(nil, t.Domain, []byte(written)); ok {
+				return string(out)
+			}
+		}
+		return v
+	}
 	switch x := x.(type) {
-	case *expr.Literal, *expr.Cast:
-		return true
+	case *expr.Literal:
+		if list, ok := x.Value.([]any); ok && x.T.Kind == types.List && x.T.Elem.IsPlainString() {
+			values := make([]any, len(list))
+			for i, v := range list {
+				values[i] = canonical(v)
+			}
+			return &expr.Literal{Value: values, T: x.T}
+		}
+		if x.T.IsPlainString() {
+			return &expr.Literal{Value: canonical(x.Value), T: x.T}
+		}
 	case *expr.Call:
-		return x.Fn == "+" || x.Fn == "-" || x.Fn == "make_time"
+		if x.Fn == "list_value" && x.T.Elem.IsPlainString() {
+			list := *x
+			list.Args = make([]expr.Expr, len(x.Args))
+			for i, element := range x.Args {
+				list.Args[i] = inDomain(element, t)
+			}
+			return &list
+		}
 	}
-	return false
+	return x
+}
+
+// listInDomain is like inDomain for a list that is not bound yet.
+func listInDomain(list *ast.ListLit, t types.Type) *ast.ListLit {
+	items := slices.Clone(list.Items)
+	for i, item := range items {
+		if s, ok := item.(*ast.StringLit); ok {
+			canonical, _ := constantString(inDomain(expr.Constant(s.Value), t))
+			items[i] = &ast.StringLit{Span: s.Span, Value: canonical}
+		}
+	}
+	return &ast.ListLit{Span: list.Span, Items: items}
 }

@@ -349,6 +349,9 @@ func (b *exprBinder) bindOperator(e *ast.Binary, fn string) expr.Expr {
 		b.a.errorf(e.OpAt, "write AND", "&& tests whether two lists overlap")
 		return nil
 	}
+	if x, ok := b.bindJSONBOperator(e, args); ok {
+		return x
+	}
 	for i, x := range args { // allow array literals, as in l = '{1,2}'
 		if list, is := b.castWrittenValue(&ast.Cast{Span: e.Span, X: e}, x, args[1-i].Type()); is && list != nil {
 			args[i] = list
@@ -442,7 +445,8 @@ func (b *exprBinder) bindIn(e *ast.In) expr.Expr {
 		return nil
 	}
 	operands := append([]expr.Expr{x}, list...)
-	b.compareInDomain("in", operands)
+	compareInDomain("in", operands)
+	b.compareAsJSONB("in", operands)
 	out, err := expr.NewIn(operands[0], operands[1:], e.Not)
 	if err != nil {
 		b.reportCallError(e, append([]ast.Expr{e.X}, e.List...), err)

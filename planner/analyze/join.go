@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/internal/decorrelate"
@@ -206,12 +207,17 @@ func (a *Analyzer) bindUsing(
 		_, ri, _ := a.columnFor(l.name, mustCast(r.col.Ref(), common))
 		leftItems, rightItems = append(leftItems, li), append(rightItems, ri)
 		j.Keys = append(j.Keys, logical.JoinKey{Left: li.Ref(), Right: ri.Ref()})
-		key := li.Column
+		key, rightKey, either := li.Column, ri.Column, []expr.Expr{li.Ref(), ri.Ref()}
+		if common.IsNumeric() && (l.col.Type.Kind == types.String || r.col.Type.Kind == types.String) {
+			// The common type only serves the comparison, and would pad the keys with zeros.
+			key, rightKey = l.col, r.col
+			either = []expr.Expr{mustCast(l.col.Ref(), types.STRING), mustCast(r.col.Ref(), types.STRING)}
+		}
 		switch j.Kind {
 		case logical.RightJoin:
-			key = ri.Column
+			key = rightKey
 		case logical.FullJoin:
-			_, item, _ := a.columnFor(l.name, expr.MustCall("coalesce", li.Ref(), ri.Ref()))
+			_, item, _ := a.columnFor(l.name, expr.MustCall("coalesce", either...))
 			merged, key = append(merged, item), item.Column
 		}
 		leftKeys, rightKeys = append(leftKeys, l), append(rightKeys, r)

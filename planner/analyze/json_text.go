@@ -16,7 +16,7 @@ var (
 	jsonProducers = []string{
 		"json_object", "json_array", "to_json", "json", "json_extract",
 		"jsonb_extract_path", "json_set", "json_insert", "json_replace", "jsonb_set", "json_remove", "json_merge_patch",
-		"json_strip_nulls",
+		"json_strip_nulls", "jsonb_concat", "jsonb_delete",
 	}
 	jsonEmbedders = []string{"json_object", "json_array", "to_json", "json_quote", "array_to_json", "row_to_json"}
 	jsonIndexers  = []string{"list_extract", "list_element", "array_extract", "struct_extract"}

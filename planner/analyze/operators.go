@@ -162,16 +162,12 @@ func (b *exprBinder) bindOverlaps(e *ast.Binary) expr.Expr {
 	return b.bindBuiltinBody(e, overlapsBody, bounds)
 }
 
-// jsonPointer converts $2, a list of keys and indexes, to a JSON pointer.
-const jsonPointer = `CASE WHEN len($2) = 0 THEN '$' WHEN list_count($2) = len($2)
-	THEN '/' || array_to_string([replace(replace(k::STRING, '~', '~0'), '/', '~1') FOR k IN $2], '/') END`
-
 // bindJSONOperator binds PostgreSQL's j #> path, j #>> path and j ? key.
 func (b *exprBinder) bindJSONOperator(e *ast.Binary) expr.Expr {
-	body, y := "json_extract($1, "+jsonPointer+")", e.Y
+	body, y := "jsonb_extract_path($1, $2::STRING[])", e.Y
 	switch e.Op {
 	case "#>>":
-		body = "json_extract_string($1, " + jsonPointer + ")"
+		body = "jsonb_extract_path_text($1, $2::STRING[])"
 	case "?":
 		body = `CASE json_type($1) WHEN 'OBJECT' THEN list_contains(json_keys($1), $2)
 			WHEN 'ARRAY' THEN list_contains(json_extract($1, '$[*]'), to_json($2))
@@ -188,16 +184,30 @@ func (b *exprBinder) bindJSONOperator(e *ast.Binary) expr.Expr {
 }
 
 // castTextToNumber prepares an equality between a string and a number, neither of them a constant,
-// by casting the string to the number's type. With a constant, the comparison stays an error,
-// because the constant was probably meant to be a string.
+// by casting the string to a number. With a constant, the comparison stays an error, because the
+// constant was probably meant to be a string.
 func castTextToNumber(args []expr.Expr) {
 	for i, x := range args {
 		other := args[1-i]
 		if x.Type().Kind == types.String && other.Type().IsNumeric() && !expr.IsConstant(x) && !expr.IsConstant(other) {
-			args[i] = mustCast(x, other.Type())
+			if t, ok := textComparisonType(other.Type()); ok {
+				args[i], args[1-i] = mustCast(x, t), mustCast(other, t)
+			}
 			return
 		}
 	}
+}
+
+// textComparisonType returns the type in which a string is compared with a number. A cast to the
+// number's own type would round the string, so that '1.5' would equal 2. ok is false for a DECIMAL
+// that has no room for more decimal places.
+func textComparisonType(number types.Type) (t types.Type, ok bool) {
+	const integerDigits, minExtraPlaces = 19, 9
+	if number.IsFloat() {
+		return number, true
+	}
+	scale := types.MaxPrecision - max(integerDigits, number.Precision-number.Scale)
+	return types.DecimalOf(types.MaxPrecision, scale), scale >= number.Scale+minExtraPlaces
 }
 
 // joinKeyType is like types.ComparisonType for the two columns of a USING key, but compares a
@@ -205,9 +215,9 @@ func castTextToNumber(args []expr.Expr) {
 func joinKeyType(left, right types.Type) (types.Type, bool) {
 	switch {
 	case left.Kind == types.String && right.IsNumeric():
-		return right, true
+		return textComparisonType(right)
 	case right.Kind == types.String && left.IsNumeric():
-		return left, true
+		return textComparisonType(left)
 	}
 	return types.ComparisonType(left, right)
 }

@@ -124,6 +124,13 @@ func postgresOverrides(name string) []override {
 		}
 	case "-":
 		return []override{overrideOf("$1::DATETIME - $2", isDate, isInterval)}
+	case "||":
+		isList, isNull := isKind(types.List), isKind(types.Null)
+		return []override{
+			overrideOf("coalesce($1 || $2, $1, $2)", isList, isList),
+			overrideOf("$1", isList, isNull), overrideOf("$2", isNull, isList),
+			overrideOf("list_append($1, $2)", isList, isAny), overrideOf("list_prepend($1, $2)", isAny, isList),
+		}
 	case "round":
 		return []override{
 			overrideOf("round_even($1)", isFloating), overrideOf("$1::DECIMAL(19,0)", isInteger),
@@ -181,12 +188,14 @@ func postgresOverrides(name string) []override {
 }
 
 // overrideCall binds a call that has a different meaning in the current dialect. ok is false if it
-// has its native meaning. The arguments of a concatenation may be replaced in either case.
+// has its native meaning. The arguments of a concatenation or of a regular expression function may
+// be replaced in either case.
 func (b *exprBinder) overrideCall(at ast.Expr, name string, args []expr.Expr) (x expr.Expr, ok bool) {
 	if b.a.env.dialect != postgresDialect || b.arguments != nil {
 		return nil, false
 	}
 	name = strings.ToLower(name)
+	b.letDotMatchNewline(at, name, args)
 	if name == "concat" || name == "||" && slices.ContainsFunc(args, isKind(types.String)) &&
 		!slices.ContainsFunc(args, isKind(types.Bytes)) {
 		for i := range args {

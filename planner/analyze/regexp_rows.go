@@ -27,7 +27,7 @@ func regexpMatchRows(at ast.Span, args []ast.Expr, d dialect) ast.Expr {
 		return nil
 	}
 	text := pattern.Value
-	if others := strings.NewReplacer("g", "", "c", "").Replace(flags.Value); others != "" {
+	if others := strings.NewReplacer("g", "", "c", "", "n", "m").Replace(flags.Value); others != "" {
 		text = "(?" + others + ")" + text
 	}
 	re, err := regexp.Compile(text)

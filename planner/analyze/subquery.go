@@ -143,14 +143,17 @@ func (b *exprBinder) bindInSubquery(e *ast.In) expr.Expr {
 	if !ok {
 		return nil
 	}
-	common, ok := types.ComparisonType(x.Type(), col.Type)
+	operands := []expr.Expr{x, col.Ref()}
+	compareInDomain("in", operands)
+	b.compareAsJSONB("in", operands)
+	common, ok := types.ComparisonType(operands[0].Type(), operands[1].Type())
 	if !ok {
 		b.a.report(errkind.TypeMismatch, e, "cast one side to the type of the other",
 			"cannot compare %s with a subquery column of type %s", x.Type(), col.Type)
 		return nil
 	}
 	j := &logical.Join{Kind: logical.MarkJoin, Mark: logical.NewMark(b.a.newID()), In: true}
-	j.Keys = []logical.JoinKey{{Left: mustCast(x, common), Right: mustCast(col.Ref(), common)}}
+	j.Keys = []logical.JoinKey{{Left: mustCast(operands[0], common), Right: mustCast(operands[1], common)}}
 	if !b.joinSubquery(e, in, j) {
 		return nil
 	}
