@@ -254,7 +254,8 @@ func (c *cursor) source() *ast.Source {
 
 // sourceAlias parses an optional alias and column list for s, unless s already has an alias.
 func (c *cursor) sourceAlias(s *ast.Source) {
-	if s.Alias == nil && !c.atMatch() && !c.atLockingClause() && !(c.isWord("OUTER") && lex.WordOf(c.peek2()) == "JOIN") {
+	if s.Alias == nil && !c.atMatch() && !c.atLockingClause() &&
+		!(c.isWord("OUTER") && lex.WordOf(c.peek2()) == "JOIN") {
 		if s.Alias = c.alias(false); s.Alias != nil && c.isOp("(") {
 			s.Columns = c.columnNames()
 		}

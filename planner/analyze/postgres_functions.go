@@ -36,8 +36,9 @@ var postgresFunctions = map[string]string{
 	"pg_indexes_size":      "CASE WHEN $1 IS NOT NULL THEN 0 END", "pg_client_encoding": "'UTF8'",
 	"getdatabaseencoding": "'UTF8'", "quote_nullable": "coalesce(quote_literal($1), 'NULL')",
 
-	"pg_get_expr":          "$1::STRING",
-	"pg_get_indexdef":      "pg_catalog.lookup('pg_constraint.definition', $1::BIGINT + (coalesce($2, 0)::BIGINT << 32))",
+	"pg_get_expr": "$1::STRING",
+	"pg_get_indexdef": "pg_catalog.lookup('pg_constraint.definition', " +
+		"$1::BIGINT + (coalesce($2, 0)::BIGINT << 32))",
 	"pg_get_constraintdef": "pg_catalog.lookup('pg_constraint.definition', $1)",
 	"pg_get_ruledef":       "NULL::STRING",
 	"pg_get_triggerdef":    "NULL::STRING", "pg_get_partkeydef": "NULL::STRING",

@@ -47,10 +47,12 @@ func TestCatalogOfConstraints(t *testing.T) {
 	c := connect(t, serve(t), "")
 	ask(t, c, "CREATE TABLE t (id int PRIMARY KEY, a text, b2 int CHECK (b2 > 0), tt time, u uuid, UNIQUE (a, b2))")
 	for _, tt := range []struct{ query, want string }{
-		{"SELECT attname FROM pg_attribute WHERE attrelid = 't'::regclass AND attcollation <> 0", "attname\na\nSELECT 1"},
+		{"SELECT attname FROM pg_attribute WHERE attrelid = 't'::regclass AND attcollation <> 0",
+			"attname\na\nSELECT 1"},
 		{"SELECT relchecks, relhasindex FROM pg_class WHERE relname = 't'", "relchecks|relhasindex\n1|t\nSELECT 1"},
 		{
-			`SELECT relname, relkind, pg_get_indexdef(indexrelid, 0, false) AS d, pg_get_indexdef(indexrelid, 1, true) AS c
+			`SELECT relname, relkind, pg_get_indexdef(indexrelid, 0, false) AS d,
+				pg_get_indexdef(indexrelid, 1, true) AS c
 			FROM pg_class JOIN pg_index ON oid = indexrelid WHERE indrelid = 't'::regclass ORDER BY 1`,
 			"relname|relkind|d|c\nt_a_b2_key|i|CREATE UNIQUE INDEX t_a_b2_key ON public.t USING btree (a, b2)|a\n" +
 				"t_pkey|i|CREATE UNIQUE INDEX t_pkey ON public.t USING btree (id)|id\nSELECT 2",
