@@ -86,7 +86,8 @@ var lockingClauses = map[string]string{
 	"UPDATE": "FOR UPDATE", "SHARE": "FOR SHARE", "NO": "FOR NO KEY UPDATE", "KEY": "FOR KEY SHARE",
 }
 
-// atLockingClause reports whether FOR starts a row-locking clause here, and is therefore not an alias.
+// atLockingClause reports whether FOR starts a row-locking clause here, and is therefore not an
+// alias.
 func (c *cursor) atLockingClause() bool {
 	if t := c.peek(); t.Type == lex.Quoted || !strings.EqualFold(t.Value, "FOR") {
 		return false

@@ -35,11 +35,13 @@ func (a *Analyzer) bindCatalogTable(s *ast.Source, full string) (*boundTable, bo
 	return a.newListing(full, short, found), true
 }
 
-// indexReference matches the names through which a query reaches indexes and constraints in pg_class.
+// indexReference matches the names through which a query reaches indexes and constraints in
+// pg_class.
 var indexReference = regexp.MustCompile(`(?i)\b(relhasindex|relchecks|pg_index|pg_get_indexdef|conindid)\b`)
 
 // catalogVariant returns the table to read for a catalog. Only a script that refers to indexes gets
-// them in pg_class, because finding them opens every table, which a plain list of tables must avoid.
+// them in pg_class, because finding them opens every table, which a plain list of tables must
+// avoid.
 func (a *Analyzer) catalogVariant(name string) string {
 	if name == "pg_catalog.pg_class" && indexReference.MatchString(a.src) {
 		return "pg_catalog.rainsql_indexed_class"

@@ -16,7 +16,8 @@ import (
 
 func isJSONValue(x expr.Expr) bool { return x.Type().Kind == types.Json || x.Type().HoldsJSON }
 
-// constantJSON returns the text of x if x is a string constant that is valid JSON, and otherwise nil.
+// constantJSON returns the text of x if x is a string constant that is valid JSON, and otherwise
+// nil.
 func constantJSON(x expr.Expr) (doc []byte) {
 	if l, ok := x.(*expr.Literal); ok && l.T.IsPlainString() && l.Value != nil {
 		doc, _ = text.TrimJSON([]byte(l.Value.(string)))

@@ -61,7 +61,8 @@ func valuesOf(batch arrow.RecordBatch, order []int, row int) (values []prepared.
 		if values[i], err = valueAt(batch.Column(col), row); err != nil {
 			return nil, err
 		}
-		// Arrow's reader keeps the name of an extension type in the metadata unless the type is registered.
+		// Arrow's reader keeps the name of an extension type in the metadata unless the type is
+		// registered.
 		name, _ := batch.Schema().Field(col).Metadata.GetValue(ipc.ExtensionTypeKeyName)
 		if name == uuidExtension && values[i].Type == types.BYTES.String() {
 			values[i] = prepared.Of(types.UUID, hex.EncodeToString(values[i].Data))
