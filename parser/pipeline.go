@@ -80,15 +80,15 @@ func (p *statementParser) pipeline(c *cursor, pipe *ast.Pipeline) bool {
 // one.
 func parsePipelineSource(c *cursor) (*ast.Source, error) {
 	s, err := parseSource(c)
-	if err == nil && s.Alias == nil && (c.isWord("AS") || c.isBareAlias()) {
+	if err == nil && s.Alias == nil && (c.isWord("AS") || c.atBareAlias()) {
 		c.sourceAlias(s)
 	}
 	return s, err
 }
 
-// isBareAlias reports whether the next token, after the source of a pipeline, is an alias rather
+// atBareAlias reports whether the next token, after the source of a pipeline, is an alias rather
 // than a misspelled or unsupported verb.
-func (c *cursor) isBareAlias() bool {
+func (c *cursor) atBareAlias() bool {
 	t, ahead := *c.peek(), c.peek2()
 	word := strings.ToUpper(t.Value)
 	if _, unsupported := sqlVerbs[word]; !isName(t) || unsupported || c.atVerb() || word == "OUTER" {

@@ -109,7 +109,7 @@ func (s *statement) ExecContext(ctx context.Context, args []driver.NamedValue) (
 	if err != nil {
 		return nil, err
 	}
-	defer r.Close()
+	defer r.close()
 	if err := r.drain(); err != nil {
 		return nil, err
 	}
@@ -138,7 +138,7 @@ func (s *statement) start(ctx context.Context, args []driver.NamedValue) (*rows,
 	}
 	var hasRows bool
 	if r.schema, hasRows, err = r.cursor.Schema(); err != nil {
-		r.Close()
+		r.close()
 		return nil, err
 	}
 	if !hasRows { // as in Flight SQL, a script that returns rows does not change the session

@@ -55,9 +55,13 @@ func (r *rows) drain() error {
 
 // Close implements driver.Rows. It cancels the statement if it is still running.
 func (r *rows) Close() error {
+	r.close()
+	return nil
+}
+
+func (r *rows) close() {
 	r.cursor.Close(context.Canceled)
 	r.closed()
-	return nil
 }
 
 func valueAt(column arrow.Array, row int, t types.Type) driver.Value {

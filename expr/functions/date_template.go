@@ -33,11 +33,11 @@ type dateTemplatePart struct {
 func parseDateTemplate(template string) (parts []dateTemplatePart, _ error) {
 	bare := false
 	for _, p := range splitTemplate(template, datePatterns) {
-		switch {
-		case p.pattern == "FM", p.pattern == "TM":
+		switch p.pattern {
+		case "FM", "TM":
 			bare = true
-		case p.pattern == "FX":
-		case p.pattern == "TH":
+		case "FX":
+		case "TH":
 			if len(parts) > 0 {
 				parts[len(parts)-1].ordinal = p
 			}

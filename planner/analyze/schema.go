@@ -84,9 +84,9 @@ func (a *Analyzer) visibleTempSchema() string {
 	return ""
 }
 
-// hasSchema reports whether a schema exists. ok is false after an error, or if the statement is
+// lookUpSchema reports whether a schema exists. ok is false after an error, or if the statement is
 // deferred.
-func (a *Analyzer) hasSchema(at ast.Node, schema string) (exists, ok bool) {
+func (a *Analyzer) lookUpSchema(at ast.Node, schema string) (exists, ok bool) {
 	catalog, supported := a.catalog.(SchemaCatalog)
 	switch {
 	case schema == PublicSchema:
@@ -106,7 +106,7 @@ func (a *Analyzer) hasSchema(at ast.Node, schema string) (exists, ok bool) {
 
 // requireSchema reports an error and returns false unless a schema exists.
 func (a *Analyzer) requireSchema(at ast.Node, schema string) bool {
-	exists, ok := a.hasSchema(at, schema)
+	exists, ok := a.lookUpSchema(at, schema)
 	if ok && !exists {
 		a.report(errkind.NotFound, at, "create it with CREATE SCHEMA", "schema %q does not exist", schema)
 	}
@@ -119,7 +119,7 @@ func isSystemSchema(name string) bool {
 
 func (a *Analyzer) bindCreateSchema(b *ast.CreateSchema) Statement {
 	name := schemaText(b.Name)
-	exists, ok := a.hasSchema(b.Name, name)
+	exists, ok := a.lookUpSchema(b.Name, name)
 	switch {
 	case !ok:
 	case exists && b.IfNotExists:
@@ -149,7 +149,7 @@ func (a *Analyzer) bindDropSchema(b *ast.Control) Statement {
 		a.errorf(b.Name, "", "cannot drop the schema %s", name)
 		return nil
 	}
-	if exists, ok := a.hasSchema(b.Name, name); ok && !exists && b.IfExists {
+	if exists, ok := a.lookUpSchema(b.Name, name); ok && !exists && b.IfExists {
 		return skippedDrop(b)
 	}
 	if !a.requireSchema(b.Name, name) {
@@ -172,7 +172,7 @@ func (b *exprBinder) isSchema(e ast.Expr) bool {
 	if catalogSchemas[name] || name == "pg_temp" {
 		return true
 	}
-	exists, known := b.a.hasSchema(e, name)
+	exists, known := b.a.lookUpSchema(e, name)
 	return exists || !known
 }
 

@@ -328,7 +328,7 @@ func (a *Analyzer) bindTable(s *ast.Source, name *ast.Name) *boundTable {
 		return a.bindFiles(s, name, path, connect.Options{})
 	case a.schemaOf(name) != PublicSchema:
 		hint := fileHint(qualifiedText(name))
-		if exists, _ := a.hasSchema(name, a.schemaOf(name)); exists {
+		if exists, _ := a.lookUpSchema(name, a.schemaOf(name)); exists {
 			hint = ""
 		}
 		if a.report(errkind.NotFound, name, hint, "source %q does not exist", qualifiedText(name)); hint != "" {

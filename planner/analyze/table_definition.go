@@ -277,7 +277,7 @@ func (a *Analyzer) assignedValue(c *changedTable, f types.Field, x expr.Expr, at
 	from, to := x.Type(), f.Type
 	if from.Kind == types.Decimal && to.Kind == types.Decimal && from.Scale > to.Scale &&
 		c.def.Columns[f.Name].AnyScale {
-		if to = types.DecimalOf(int(to.Precision), min(int(from.Scale), maxWidenedScale)); to.Scale < from.Scale {
+		if to = types.DecimalOf(to.Precision, min(from.Scale, maxWidenedScale)); to.Scale < from.Scale {
 			a.warn(fmt.Sprintf("warning: values of column %q are rounded to %d decimal places", f.Name, to.Scale))
 		}
 	}

@@ -104,6 +104,7 @@ func (s *server) update(c caller, stream grpc.ServerStream, st statement) (int64
 	if !hasReturning(st.Text) {
 		return 0, invalid("the statement returns rows; run it as a query")
 	}
+	defer r.CancelWith(stream.Context())()
 	for ; ; r.Row = r.Batch.Rows { // the change has committed, so it must not be reported as a failure
 		if ok, err := r.Next(nil); !ok {
 			return r.RowsWritten(), err
