@@ -29,6 +29,11 @@ func TestTimeLimits(t *testing.T) {
 		fmt.Fprintf(&file, "%s,%s%02d:%02d,%d,%d,%d,%d,%d,%d\n", at, sign, ahead, minutes, y, mo, d, h, mi, s)
 		moment, err := time.Parse("2006-01-02 15:04:05", strings.Replace(at, ":60", ":59", oneIf(s == 60 && mi < 60)))
 		made := ""
+		if day, err := time.Parse(time.DateOnly, strings.TrimSuffix(at, " 24:00:00")); err == nil {
+			// As in PostgreSQL and DuckDB, a cast accepts the end of a day.
+			fmt.Fprintf(&want, "%s,,,\n", day.AddDate(0, 0, 1).Format(time.RFC3339))
+			continue
+		}
 		if err != nil {
 			want.WriteString(",,,\n")
 			continue
@@ -54,7 +59,7 @@ func TestTimeLimits(t *testing.T) {
 	}
 	got, err := execute(t, engine.Config{Parallelism: 1}, `FROM './times.csv' (columns = (at STRING, zone STRING, y INT, mo INT, d INT, h INT, mi INT, s INT))
 		TRANSFORM TRY_CAST(at AS TIMESTAMP) AS read, try_strptime(at, '%Y-%m-%d %H:%M:%S') AS parsed, try_strptime(at || ' ' || zone, '%Y-%m-%d %H:%M:%S %z') AS zoned,
-			CASE WHEN TRY_CAST(at AS TIMESTAMP) IS NOT NULL AND s < 60 THEN make_timestamp(y, mo, d, h, mi, s) END AS made`)
+			CASE WHEN TRY_CAST(at AS TIMESTAMP) IS NOT NULL AND h < 24 AND s < 60 THEN make_timestamp(y, mo, d, h, mi, s) END AS made`)
 	if err != nil {
 		t.Fatal(err)
 	}
