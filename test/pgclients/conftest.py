@@ -94,7 +94,7 @@ def postgres() -> Iterator[Server]:
             shutil.chown(folder, user)
 
         def run(program: str, *arguments: str) -> None:
-            command = [programs / program, *arguments]
+            command = [str(programs / program), *arguments]
             subprocess.run(command, check=True, user=user, cwd=folder, stdout=subprocess.DEVNULL)
 
         run("initdb", "-D", "data", "--username=me", "--auth=trust", "--encoding=UTF8", "--locale=C", "--no-sync")

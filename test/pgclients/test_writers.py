@@ -20,6 +20,7 @@ import psycopg
 import pyarrow as pa
 import pytest
 import sqlalchemy
+
 from conftest import TOKEN, Server
 
 Compare = Callable[[Callable[[Server], object]], None]
@@ -184,7 +185,7 @@ def test_dbt(compare: Compare, tmp_path: Path) -> None:
         project = shutil.copytree(Path(__file__).parent / "dbt", tmp_path / str(at.port))
 
         def dbt(*arguments: str, status: int = 0) -> None:
-            command = [Path(sys.executable).parent / "dbt", *arguments]
+            command = [str(Path(sys.executable).parent / "dbt"), *arguments]
             env = os.environ | {"DBT_PORT": str(at.port), "DO_NOT_TRACK": "1"}
             done = subprocess.run(command, cwd=project, env=env, capture_output=True, text=True, check=False)
             assert done.returncode == status, done.stdout + done.stderr
