@@ -139,7 +139,7 @@ func TestFind(t *testing.T) {
 func TestFirstMatch(t *testing.T) {
 	for name, want := range map[string]string{
 		"limits":  "Limits", // also a former name of "File limits"
-		"COPY": "Changing rows",
+		"COPY":    "Changing rows",
 		"gzip":    "Compression",
 		"parquet": "Parquet files",
 	} {
