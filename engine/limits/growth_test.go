@@ -36,6 +36,7 @@ var modest = map[string]string{
 	"json_value":     "json_value(to_json([" + givenText + "]), '$[0]')",
 	"parse_json":     "parse_json(to_json(" + givenList + "))",
 	"try_parse_json": "try_parse_json(to_json(" + givenList + "))",
+	"jsonb_delete":   "jsonb_delete(to_json(" + givenList + "), 0)",
 	"json_order":     "json_order(parse_json(to_json(" + givenList + ")))",
 	"left":           "left(" + givenText + ", 10000000)", "right": "right(" + givenText + ", 10000000)",
 	"substring":    "substring(" + givenText + ", 0, 10000000)",

@@ -60,6 +60,8 @@ var CallsOverMemoryLimit = map[string]string{
 	"json_pretty":       "json_pretty(repeat('[', 500) || repeat('1,', 100000 + value) || '1' || repeat(']', 500))",
 	"json_replace":      "json_replace('[1]', '$[0]', repeat('1', 20000000 + value))",
 	"json_set":          "json_set('[1]', '$[0]', repeat('1', 20000000 + value))",
+	"jsonb_canonical":   "jsonb_canonical('[' || repeat('1,', 4000000 + value) || '1]')",
+	"jsonb_concat":      "jsonb_concat('[1]', '[' || repeat('1,', 4000000 + value) || '1]')",
 	"jsonb_set":         "jsonb_set('[1]', '{0}', repeat('1', 20000000 + value))",
 	"overlay":           "overlay(repeat('x', 12000000 + value), repeat('y', 12000000), 1, 0)",
 	"printf":            "printf(repeat('%1$60000d', 1000 + value), 1)",
