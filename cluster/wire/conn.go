@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/stats"
 
 	"github.com/rainsql/rainsql/cluster/api"
@@ -121,11 +122,19 @@ func (c *Conn) releaseDataConn(conn *dataConn) {
 }
 
 func (c *Conn) resetBackoff() {
-	c.control.ResetConnectBackoff()
+	redialIfFailed(c.control)
 	c.mu.Lock()
 	list := slices.Clone(c.data)
 	c.mu.Unlock()
 	for _, conn := range list {
+		redialIfFailed(conn.ClientConn)
+	}
+}
+
+// redialIfFailed ends the backoff of a failed connection. It leaves other connections alone, because
+// gRPC's ResetConnectBackoff reads a map without a lock, and the first dial writes to that map.
+func redialIfFailed(conn *grpc.ClientConn) {
+	if conn.GetState() == connectivity.TransientFailure {
 		conn.ResetConnectBackoff()
 	}
 }
