@@ -131,8 +131,8 @@ func (c *Conn) resetBackoff() {
 	}
 }
 
-// redialIfFailed ends the backoff of a failed connection. It leaves other connections alone, because
-// gRPC's ResetConnectBackoff reads a map without a lock, and the first dial writes to that map.
+// redialIfFailed ends the backoff of a failed connection. It leaves other connections alone,
+// because gRPC's ResetConnectBackoff reads without a lock a map that the first dial writes to.
 func redialIfFailed(conn *grpc.ClientConn) {
 	if conn.GetState() == connectivity.TransientFailure {
 		conn.ResetConnectBackoff()

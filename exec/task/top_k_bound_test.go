@@ -43,7 +43,10 @@ func TestBoundsOfStoredColumns(t *testing.T) {
 		"on the line":         {chain(scan, joinOn(1)), 0},
 		"on the position":     {chain(scan, &dag.Position{}, joinOn(2)), 0},
 	} {
-		r := &execution{bounds: map[operatorID]*connect.Bound{}, keys: map[operatorID][]*join.KeyBounds{}}
+		r := &execution{
+			bounds: map[operatorID]*connect.Bound{}, keys: map[operatorID][]*join.KeyBounds{},
+			awaitsKeys: map[operatorID]bool{},
+		}
 		if where, _ := r.boundConditions(tc.stage, 0, scan); len(where) != tc.conditions {
 			t.Errorf("%s: %+v", name, where)
 		}
