@@ -7,7 +7,7 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// Some syntax stands for several items or calls, and their number depends on the input's columns.
+// Some syntax expands to several items or calls, and their number depends on the input's columns.
 // It is expanded in the syntax tree, so that grouping and window functions see only plain items.
 
 // An expansion is the cached result of expandVerb. An aggregate that belongs to an outer query is
@@ -163,7 +163,7 @@ func (x *expander) items(list []*ast.Item) (out []*ast.Item) {
 	return out
 }
 
-// expressions returns the expressions that e stands for. A nil e stands for itself.
+// expressions returns the expressions that e expands to. A nil e expands to itself.
 func (x *expander) expressions(e ast.Expr) (out []ast.Expr) {
 	if e == nil {
 		return []ast.Expr{nil}

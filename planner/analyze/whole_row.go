@@ -19,7 +19,7 @@ func wholeRow(at ast.Span, columns []scopeEntry) *ast.StructLit {
 	return row
 }
 
-// wholeRowOf returns the struct that a table name stands for when it is used as a value. It returns
+// wholeRowOf returns the struct that a table name refers to when it is used as a value. It returns
 // nil if the current query and the enclosing queries have no such table.
 func (b *exprBinder) wholeRowOf(table ast.Name) *ast.StructLit {
 	scopes := []*scope{b.scope}
